@@ -3,7 +3,6 @@ package progress
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -23,6 +22,7 @@ type TrialTimes struct {
 	// values is, by metric, how many values a complete trial reports; 0 if the trials differ. It turns the values of a running
 	// trial into a fraction of its work.
 	values map[string]int64
+	curves map[sweeps.AttemptRef]curveTiming // of running trials; see TimeCurves
 }
 
 // add adds a trial that has ended.
@@ -48,27 +48,6 @@ func (p *TrialTimes) addValues(t *sweeps.Trial) {
 			p.values[name] = 0
 		}
 	}
-}
-
-// expected estimates the total duration of a running trial from its own progress. It returns 0 if the progress is unknown.
-func (p *TrialTimes) expected(t *sweeps.Trial, f *sweepfile.File, at time.Time) time.Duration {
-	if d := f.ExpectedDuration(t, at); d > 0 || t.Attempts() > 1 {
-		return d
-	}
-	// The objective is preferred, because the number of values per step of other metrics may depend on the batch size.
-	metric := f.Spec.Objective.Name
-	if p.values[metric] < 2 {
-		for _, name := range slices.Sorted(maps.Keys(p.values)) {
-			if p.values[name] > p.values[metric] {
-				metric = name
-			}
-		}
-	}
-	done, all := t.Metrics[metric].Count, p.values[metric]
-	if done == 0 || all < 2 || done > all {
-		return 0
-	}
-	return sweepfile.SecondsToDuration(t.Duration(at).Seconds() * float64(all) / float64(done))
 }
 
 // MeanTrial returns the mean time of a trial; 0 if none has finished.
@@ -115,21 +94,22 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 	finished := p.MeanTrial()
 	known, sum := float64(p.Trials), p.time.Seconds()
 	var remaining, unknown []float64 // in seconds: what is left of running trials, and the age of those without known progress
+	unstarted := st.Total - st.Counts.Ended() - st.Begun
 	for _, t := range st.Running {
 		if t.Started.IsZero() {
 			continue
 		}
 		age := t.Duration(at)
-		takes := p.expected(t, f, at)
-		if takes == 0 && p.Trials > 0 && age > finished {
-			takes = age // at least
+		e, ok := p.extrapolate(t, f, at)
+		if !ok && p.Trials > 0 && age > finished {
+			e, ok = extrapolation{trial: age.Seconds()}, true // at least
 		}
-		if takes == 0 {
+		if !ok {
 			unknown = append(unknown, age.Seconds())
 			continue
 		}
-		known, sum = known+1, sum+takes.Seconds()
-		remaining = append(remaining, max(0, (takes-age).Seconds()))
+		known, sum, unstarted = known+1, sum+e.trial, unstarted-e.followers
+		remaining = append(remaining, max(0, e.left))
 	}
 	if sum == 0 {
 		return ETA{}, false
@@ -138,7 +118,7 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 	for _, age := range unknown {
 		remaining = append(remaining, max(0, trial-age))
 	}
-	slots, pending := float64(max(st.Begun, 1)), float64(max(0, st.Total-st.Counts.Ended()-st.Begun))
+	slots, pending := float64(max(st.Begun, 1)), float64(max(0, unstarted))
 	work := trial * (pending + float64(max(0, st.Begun-int64(len(remaining))))/2) // unlisted running trials are half done on average
 	for _, r := range remaining {
 		work += r

@@ -89,7 +89,7 @@ func (v *jsonView) progress(p *sweeps.Progress, interval time.Duration) error {
 	if v.bestSoFar().feasible {
 		e.Best = &v.best.row
 	}
-	if o, ok := v.pace.ETA(&p.SweepStatus, v.f, at); ok {
+	if o, ok := v.eta(p, at); ok {
 		e.Left = o.left.Seconds()
 	}
 	v.emit(event{Event: e, Waiting: v.why})

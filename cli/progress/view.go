@@ -3,6 +3,7 @@ package progress
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -60,6 +61,8 @@ type reporter struct {
 	best BestTrial
 	// refreshBest updates best before it is shown; nil until judge is called.
 	refreshBest func()
+	// timeCurves likewise updates pace before an estimate.
+	timeCurves func(st *sweeps.SweepStatus, at time.Time)
 
 	// What has been printed, so that nothing is printed twice.
 	warned  map[string]bool      // by warningKey
@@ -72,6 +75,7 @@ type reporter struct {
 func (r *reporter) judge(ctx context.Context, cl *home.Client, id sweeps.SweepID) {
 	r.best = BestTrialOf(ctx, cl, id, r.f.Spec)
 	r.refreshBest = func() { r.best.refresh(ctx, cl, id) }
+	r.timeCurves = func(st *sweeps.SweepStatus, at time.Time) { r.pace.TimeCurves(ctx, cl, st, r.f, at) }
 	r.errors.query = func(where string) []results.Row { return matching(ctx, cl, id, where, r.a.Began) }
 }
 
@@ -94,6 +98,14 @@ func (r *reporter) bestSoFar() *BestTrial {
 		r.refreshBest()
 	}
 	return &r.best
+}
+
+// eta estimates the sweep's remaining time.
+func (r *reporter) eta(p *sweeps.Progress, at time.Time) (ETA, bool) {
+	if r.timeCurves != nil {
+		r.timeCurves(&p.SweepStatus, at)
+	}
+	return r.pace.ETA(&p.SweepStatus, r.f, at)
 }
 
 // learn updates the trial times and the best trial with the trials that ended since the last message.
@@ -125,7 +137,7 @@ func (r *reporter) headline(p *sweeps.Progress, at time.Time) string {
 		b.WriteString(", waiting for a worker")
 	}
 	fmt.Fprintf(&b, ", %s", console.Duration(at.Sub(p.Created)))
-	if o, ok := r.pace.ETA(&p.SweepStatus, r.f, at); ok {
+	if o, ok := r.eta(p, at); ok {
 		fmt.Fprintf(&b, ", %s", o)
 	}
 	return b.String()
@@ -135,6 +147,8 @@ func (r *reporter) headline(p *sweeps.Progress, at time.Time) string {
 type logView struct {
 	reporter
 	printed time.Time
+	counts  sweeps.Counts     // in the last line
+	changed time.Time         // when a line last had other counts
 	state   sweeps.SweepState // in the last update
 }
 
@@ -147,19 +161,34 @@ func (v *logView) update(p *sweeps.Progress) error {
 		v.printed = at // the plan has just been printed
 	}
 	paused := p.State == sweeps.SweepPaused
-	if p.State.Terminal() || at.Sub(v.printed) < console.LogInterval && paused == (before == sweeps.SweepPaused) {
+	if p.State.Terminal() || at.Sub(v.printed) < v.interval(p, at) && paused == (before == sweeps.SweepPaused) {
 		return nil
 	}
 	v.printed = at
+	if p.Counts != v.counts || v.changed.IsZero() {
+		v.counts, v.changed = p.Counts, at
+	}
 	line := v.headline(p, at)
 	if best := v.bestSoFar().String(); best != "" && !p.MayBe.WithholdWinner() {
 		line += ", best " + best
+	}
+	if i := slices.IndexFunc(p.Running, func(t *sweeps.Trial) bool { return len(t.Metrics) > 0 }); i >= 0 && p.Begun == 1 {
+		line += fmt.Sprintf(", trial %d is at %s", p.Running[i].Index, shownMetric(p.Running[i], v.f.Spec))
 	}
 	if paused {
 		line += ", paused: " + p.Reason
 	}
 	v.a.Note("%s %s: %s", at.Format(time.TimeOnly), p.Name, line)
 	return nil
+}
+
+// interval returns the time between two lines. It grows while no trial ends, so that hours of training do not bury the warnings.
+func (v *logView) interval(p *sweeps.Progress, at time.Time) time.Duration {
+	const longest = 5 * time.Minute
+	if p.Counts != v.counts || v.changed.IsZero() {
+		return console.LogInterval
+	}
+	return min(max(at.Sub(v.changed)/5, console.LogInterval), longest)
 }
 
 func (v *logView) refresh(p *sweeps.Progress) error { return v.update(p) }

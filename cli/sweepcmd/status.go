@@ -146,6 +146,7 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 	}
 	if f, err := sweepfile.ParseRecorded(st); err == nil && !cl.Offline { // else another version wrote it
 		so := progress.TrialTimesOf(ctx, cl, st.ID)
+		so.TimeCurves(ctx, cl, st, f, console.Now())
 		if o, ok := so.ETA(st, f, console.Now()); ok {
 			left = o.String()
 		} else if st.Total < 0 && st.State == sweeps.SweepRunning && so.Trials > 0 {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"swath/cli/console"
+	"swath/results"
 	"swath/sweeps"
 	"swath/trainer/builtin"
 	"swath/worker/code"
@@ -32,7 +33,11 @@ func (f *File) Budget(trial time.Duration, slots int) string {
 	if f.Count.Bounded && f.Count.Exact {
 		work := each * float64(f.Count.Trials)
 		rounds := math.Ceil(float64(f.Count.Trials) / float64(slots))
-		fmt.Fprintf(&b, "%s take %s", console.TrialCount(f.Count.Trials), console.Duration(SecondsToDuration(rounds*each)))
+		verb := "take"
+		if f.Count.Trials == 1 {
+			verb = "takes"
+		}
+		fmt.Fprintf(&b, "%s %s %s", console.TrialCount(f.Count.Trials), verb, console.Duration(SecondsToDuration(rounds*each)))
 		if gpus := f.MeanGPUs(); work*gpus >= 180 {
 			fmt.Fprintf(&b, " and %.1f GPU hours", work*gpus/3600)
 		}
@@ -92,16 +97,42 @@ func (f *File) usually(name string) any {
 	return n
 }
 
-// ExpectedDuration estimates the duration of a running trial from the file or from the epochs that it has reported. It
-// returns 0 if there is no estimate.
-func (f *File) ExpectedDuration(t *sweeps.Trial, at time.Time) time.Duration {
-	if f.Spec.TrainTime > 0 {
-		return f.Spec.TrainTime
-	}
-	s, all := t.Metrics[f.Spec.Objective.Name], f.epochs(t.Params)
+// ExpectedValues returns how many values of the objective a running trial will report, if it reports one per epoch, and otherwise 0.
+func (f *File) ExpectedValues(t *sweeps.Trial) int64 {
+	s, all := t.Metrics[f.Spec.Objective.Name], int64(math.Ceil(f.epochs(t.Params)))
 	each := s.Count > 2 && (s.LastStep == s.Count || s.LastStep == s.Count-1) // a program may print more often than once an epoch
-	if s.Count == 0 || float64(s.Count) > all || f.Spec.Trainer == "" && !each || t.Attempts() > 1 {
+	if s.Count > all || f.Spec.Trainer == "" && !each {
 		return 0
 	}
-	return SecondsToDuration(t.Duration(at).Seconds() * all / float64(s.Count))
+	return all
+}
+
+// Chain describes the trials that continue each other, as seen from one of them.
+type Chain struct {
+	Before, After int64   // the numbers of earlier and later trials
+	Growth        float64 // the length of the last trial's training, divided by that of this one
+}
+
+// ChainOf returns the chain of a trial. Without the key continue, it has only that trial.
+func (f *File) ChainOf(t *sweeps.Trial) Chain {
+	chain := Chain{Growth: 1}
+	if f.Spec.Continue == "" || t.Origin.Kind != "" {
+		return chain
+	}
+	for i, ok := f.Plan.ChainPrev(t.Index); ok; i, ok = f.Plan.ChainPrev(i) {
+		chain.Before++
+	}
+	last := t.Index
+	for i, ok := f.Plan.ChainNext(last); ok; i, ok = f.Plan.ChainNext(i) {
+		chain.After, last = chain.After+1, i
+	}
+	length := func(p sweeps.Params) float64 {
+		v, _ := p.Get(f.Spec.Continue)
+		n, _ := results.AsNumber(v)
+		return n
+	}
+	if end, err := f.Plan.At(last); err == nil && length(t.Params) > 0 {
+		chain.Growth = length(end.Params) / length(t.Params)
+	}
+	return chain
 }

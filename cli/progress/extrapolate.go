@@ -1,0 +1,139 @@
+package progress
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/proto/wire"
+	"swath/sweeps"
+)
+
+// extrapolation is what a running trial's own progress predicts. Times are in seconds.
+type extrapolation struct {
+	left      float64 // until the trial and its followers have ended
+	followers int64   // the trials that will continue it
+	trial     float64 // the mean duration of a trial of its chain, without interruptions
+}
+
+// extrapolate returns false if the trial's progress or speed is unknown.
+func (p *TrialTimes) extrapolate(t *sweeps.Trial, f *sweepfile.File, at time.Time) (extrapolation, bool) {
+	age := t.Duration(at).Seconds()
+	if fixed := f.Spec.TrainTime.Seconds(); fixed > 0 {
+		return extrapolation{left: fixed - age, trial: fixed}, true
+	}
+	metric, all := p.progressMetric(t, f)
+	if all == 0 {
+		return extrapolation{}, false
+	}
+	chain, done := f.ChainOf(t), float64(t.Metrics[metric].Count)
+	interval := age / done
+	if curve := p.curves[t.Latest()]; curve.interval > 0 && curve.metric == metric {
+		interval = curve.interval.Seconds()
+		sinceLast := min(age, at.Sub(curve.last).Seconds())
+		// The limits keep the estimate within one value of the truth if the trial stalls, or if its worker's clock differs.
+		done = min(max(done, float64(curve.values)+sinceLast/interval), done+1)
+	} else if t.Attempts() > 1 || continuesTraining(t, f) {
+		return extrapolation{}, false // its values include those of earlier training, but its age does not
+	}
+	whole := float64(all) * chain.Growth * interval
+	return extrapolation{left: whole - done*interval, followers: chain.After, trial: whole / float64(chain.Before+1+chain.After)}, true
+}
+
+func continuesTraining(t *sweeps.Trial, f *sweepfile.File) bool {
+	return t.BuildsOnParent() || f.ChainOf(t).Before > 0
+}
+
+// progressMetric returns a metric that measures a running trial's progress, and how many values it will have; 0 if there is none.
+func (p *TrialTimes) progressMetric(t *sweeps.Trial, f *sweepfile.File) (metric string, all int64) {
+	// The objective is preferred, because the number of values per step of other metrics may depend on the batch size.
+	metric = f.Spec.Objective.Name
+	if all = f.ExpectedValues(t); all > 0 && t.Metrics[metric].Count > 0 {
+		return metric, all
+	}
+	if p.values[metric] < 2 {
+		for _, name := range slices.Sorted(maps.Keys(p.values)) {
+			if p.values[name] > p.values[metric] {
+				metric = name
+			}
+		}
+	}
+	done, all := t.Metrics[metric].Count, p.values[metric]
+	if done == 0 || all < 2 || done > all || continuesTraining(t, f) {
+		return "", 0
+	}
+	return metric, all
+}
+
+// curveTiming is the rate at which a trial reports a metric. Values keep their timestamps when a trial resumes or continues another one.
+type curveTiming struct {
+	metric   string
+	values   int64
+	interval time.Duration // between two values; 0 if unknown
+	last     time.Time     // of the last value
+	fetched  time.Time
+}
+
+const (
+	// timingInterval is the minimum time between two requests for a trial's curve. A new trial waits that long for the first one, so that
+	// sweeps of short trials make none.
+	timingInterval = 10 * time.Second
+	maxTimedTrials = 16
+	maxTimedValues = 10_000 // per curve
+)
+
+// TimeCurves fetches the timestamps of the running trials' values. Errors are ignored, because the result is only used for an estimate.
+func (p *TrialTimes) TimeCurves(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *sweepfile.File, at time.Time) {
+	curves := map[sweeps.AttemptRef]curveTiming{}
+	for _, t := range st.Running {
+		if t.Duration(at) < timingInterval || len(curves) == maxTimedTrials {
+			continue
+		}
+		curve := p.curves[t.Latest()]
+		metric, all := p.progressMetric(t, f)
+		isStale := t.Metrics[metric].Count != curve.values && at.Sub(curve.fetched) >= timingInterval
+		if isStale && all > 0 && all <= maxTimedValues {
+			var times []time.Time
+			_ = cl.Series(home.WithoutRetry(ctx), string(st.ID), metric, strconv.FormatInt(t.Index, 10), func(piece wire.SeriesPiece) bool {
+				for _, point := range piece.Points {
+					times = append(times, point.Time)
+				}
+				return true
+			})
+			curve = timingOf(t, metric, times, at)
+		}
+		curves[t.Latest()] = curve
+	}
+	p.curves = curves
+}
+
+// timingOf prefers the values of the running attempt, because earlier ones may be from another machine. It uses their mean interval,
+// because buffered output arrives in bursts. For earlier values it uses the median, which ignores interruptions.
+func timingOf(t *sweeps.Trial, metric string, times []time.Time, at time.Time) curveTiming {
+	if len(times) == 0 {
+		return curveTiming{fetched: at}
+	}
+	curve := curveTiming{metric: metric, values: int64(len(times)), last: times[len(times)-1], fetched: at}
+	inherited := slices.IndexFunc(times, t.Started.Before)
+	if inherited < 0 {
+		inherited = len(times)
+	}
+	switch own := time.Duration(len(times) - inherited); {
+	case inherited == 0:
+		curve.interval = min(curve.last.Sub(t.Started), t.Duration(at)) / own // the worker's clock may be ahead
+	case own > 1: // the first one is excluded, because the attempt may have resumed within an epoch
+		curve.interval = curve.last.Sub(times[inherited]) / (own - 1)
+	case inherited > 1:
+		var intervals []time.Duration
+		for i := 1; i < inherited; i++ {
+			intervals = append(intervals, times[i].Sub(times[i-1]))
+		}
+		slices.Sort(intervals)
+		curve.interval = intervals[(len(intervals)-1)/2]
+	}
+	return curve
+}
