@@ -33,3 +33,37 @@ func TestReuseFromANamedSweepTakesOnlyCompleteResults(t *testing.T) {
 		}
 	})
 }
+
+// A file without a seed gets the result of a plain run, and never that of an arbitrary seed.
+func TestReuseFromANamedSweepWithSeveralSeeds(t *testing.T) {
+	bubble(t, func(w *world) {
+		const file = "method: grid\nparameters: {x: {value: 1}}\n"
+		m := w.connect("a", 1)
+		w.submitFile("plain", file)
+		m.runPrinting(at("plain", 0, 1), sweeps.ClassOK, "", 5)
+		w.submitFile("seeds", file+"repeat: 3\n")
+		for i := range int64(3) {
+			m.runPrinting(at("seeds", i, 1), sweeps.ClassOK, "", float64(10+i))
+		}
+		m.Close()
+		for _, c := range []struct {
+			name, keys string
+			want       float64 // the first trial's loss; 0 if it must run
+		}{
+			{"first", "reuse: [plain, seeds]", 5},
+			{"last", "reuse: [seeds, plain]", 5},
+			{"ambiguous", "reuse: seeds", 0},
+			{"repeated", "reuse: [seeds, plain]\nrepeat: 2", 10},
+		} {
+			w.submitFile(sweeps.SweepID(c.name), file+c.keys)
+			synctest.Wait()
+			got := 0.0
+			if trial, err := w.FindTrial(c.name + "/0"); err == nil {
+				got = trial.Metrics["loss"].Last
+			}
+			if got != c.want {
+				w.Errorf("with %q, the loss is %v, want %v", c.keys, got, c.want)
+			}
+		}
+	})
+}
