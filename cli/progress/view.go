@@ -173,7 +173,7 @@ func (v *logView) update(p *sweeps.Progress) error {
 		line += ", best " + best
 	}
 	if i := slices.IndexFunc(p.Running, func(t *sweeps.Trial) bool { return len(t.Metrics) > 0 }); i >= 0 && p.Begun == 1 {
-		line += fmt.Sprintf(", trial %d is at %s", p.Running[i].Index, shownMetric(p.Running[i], v.f.Spec))
+		line += fmt.Sprintf("; trial %d is at %s", p.Running[i].Index, shownMetric(p.Running[i], v.f.Spec))
 	}
 	if paused {
 		line += ", paused: " + p.Reason
