@@ -55,12 +55,12 @@ func TestVerdictsInFindings(t *testing.T) {
 
 // published is a claim of a library sweep, with the results that the page gives for the sweep.
 type published struct {
-	source    string
-	claim     int
-	noise     float64
-	objective string
-	parameter string                        // the one that the sweep varies; empty for a baseline
-	results   map[string]map[string]float64 // by the parameter's normalized value, then by metric
+	source     string
+	claim      int
+	noise      float64
+	objective  string
+	parameters []string                      // those that the sweep varies; none for a baseline
+	results    map[string]map[string]float64 // by the parameters' normalized values, then by metric
 }
 
 func publishedIn(t *testing.T, section, claim string) published {
@@ -79,11 +79,16 @@ func publishedIn(t *testing.T, section, claim string) published {
 	}
 	s := published{
 		source: string(study.Source), claim: at, noise: file.Claims[at].Noise, objective: file.Objective.Name,
-		parameter: file.Claims[0].Parameter, results: map[string]map[string]float64{},
+		results: map[string]map[string]float64{},
+	}
+	for _, c := range file.Claims {
+		if c.Parameter != "" && !slices.Contains(s.parameters, c.Parameter) {
+			s.parameters = append(s.parameters, c.Parameter)
+		}
 	}
 	table := resultTable.FindStringSubmatch(section)
 	values := strings.Split(table[1], "|")
-	if s.parameter == "" { // a baseline's columns are seeds of one configuration, so they are averaged
+	if len(s.parameters) == 0 { // a baseline's columns are seeds of one configuration, so they are averaged
 		values = make([]string, len(values))
 	}
 	columns := map[string]float64{}
@@ -129,11 +134,12 @@ func parsed(t *testing.T, text string) float64 {
 func (s published) verdict(t *testing.T, seeds int, noise func() float64) claims.Verdict {
 	t.Helper()
 	return judged(t, fmt.Sprintf("%s\nrepeat: %d\n", s.source, seeds), func(p sweeps.Params) map[string]float64 {
-		column := ""
-		if value, ok := p.Get(s.parameter); ok {
-			column = normalized(fmt.Sprint(value))
+		var column []string
+		for _, name := range s.parameters {
+			value, _ := p.Get(name)
+			column = append(column, normalized(fmt.Sprint(value)))
 		}
-		metrics := maps.Clone(s.results[column])
+		metrics := maps.Clone(s.results[strings.Join(column, ", ")])
 		if metrics != nil {
 			metrics[s.objective] += noise()
 		}
