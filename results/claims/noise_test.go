@@ -40,3 +40,27 @@ claims:
 		}
 	}
 }
+
+// In this grid, the two gains of a wider MLP are almost equal by chance, although neither is twice the noise.
+func TestStatedNoiseLimitsTheConfidenceOfASmallGrid(t *testing.T) {
+	accuracy := map[[2]int64]float64{{120, 512}: 0.6127, {120, 1024}: 0.6186, {240, 512}: 0.6491, {240, 1024}: 0.6551}
+	found := judged(t, `
+method: grid
+trainer: vit
+metric: {name: accuracy, goal: maximize}
+parameters: {embed_dim: {values: [120, 240]}, mlp_dim: {values: [512, 1024]}}
+claims:
+  - {claim: supported, larger_is_better: embed_dim, noise: 0.0043}
+  - {claim: undecided, larger_is_better: mlp_dim, noise: 0.0043}
+  - {claim: undecided, best: {mlp_dim: 1024}, noise: 0.0043}
+  - {claim: undecided, no_effect: mlp_dim, within: 0.01, noise: 0.0043}
+  - {claim: supported, larger_is_better: mlp_dim, noise: 0.001}
+`, func(p sweeps.Params) map[string]float64 {
+		return map[string]float64{"accuracy": accuracy[[2]int64{p["embed_dim"].(int64), p["mlp_dim"].(int64)}]}
+	})
+	for i, f := range found {
+		if string(f.Verdict) != f.Claim.Text {
+			t.Errorf("claim %d is %s, want %s: %s", i, f.Verdict, f.Claim.Text, f.Measured)
+		}
+	}
+}
