@@ -65,3 +65,9 @@ func EvidenceOfMetric(name string) NameEvidence {
 	}
 	return NamesNothing
 }
+
+// Quantity returns what a metric measures, without the data split: train_top5_acc and val/top5_acc have the same quantity.
+func Quantity(metric string) string {
+	words := slices.DeleteFunc(wordsOf(metric), func(word string) bool { return word == "" || datasplit.Of(word) != datasplit.None })
+	return strings.Join(words, "_")
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"swath/results"
+	"swath/sweeps/search"
 )
 
 // maxConvergenceChecks limits the number of configurations whose curves are examined.
@@ -42,11 +43,31 @@ func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
 	}
 	best := left(list[0])
 	for _, s := range list[1:] {
-		if left(s)-best > math.Abs(float64(s.Behind)) {
+		if left(s)-best > math.Abs(float64(s.Behind)) && !c.wasTrainedLonger(s) {
 			c.moving = append(c.moving, s)
 		}
 	}
 	c.say()
+}
+
+// wasTrainedLonger reports whether another configuration differs from s only by a longer training, whose result needs no extrapolation.
+func (c *Conclusion) wasTrainedLonger(s *Configuration) bool {
+	lengths := search.Lengths(s.Params)
+	isLength := func(name string) bool { return name == c.file.Continue || lengths[name] > 0 }
+	return slices.ContainsFunc(c.compared, func(other *Configuration) bool {
+		longer := false
+		for _, name := range c.Names {
+			own, _ := s.Params.Get(name)
+			its, _ := other.Params.Get(name)
+			switch order := results.CompareValues(its, own); {
+			case order > 0 && isLength(name):
+				longer = true
+			case order != 0:
+				return false
+			}
+		}
+		return longer
+	})
 }
 
 // convergenceWarning says that the ranking may change. It is empty if no configuration may overtake the best one.

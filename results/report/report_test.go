@@ -232,14 +232,21 @@ func TestReportInDoubt(t *testing.T) {
 
 // A setting whose curve still falls steeply may overtake one that has levelled off.
 func TestReportOfTrainingsThatHadNotEnded(t *testing.T) {
-	const rates = "name: test\ntrainer: fake\nmethod: grid\nmetric: {name: loss, goal: minimize}\nparameters: {lr: {values: [0.1, 0.2]}}\n"
-	for ends, late := range map[float64]bool{0.9: true, 4: false} { // the loss that lr 0.2 approaches
-		s := sweep(t, rates, 2, reports("loss", func(p sweeps.Params) float64 {
-			if p["lr"] == 0.1 {
-				return 1.1
-			}
-			return ends + 3*math.Exp(-19.0/8)
-		}))
+	for _, c := range []struct {
+		parameters string  // of two trials; the second one still improves
+		ends       float64 // the loss that it approaches
+		moving     string
+	}{
+		{"{lr: {values: [0.1, 0.2]}}", 0.9, "lr=0.2"},
+		{"{lr: {values: [0.1, 0.2]}}", 4, ""},
+		{"{width: {values: [40, 20]}}", 0.9, "width=20"},
+		{"{epochs: {values: [20, 40]}}", 0.9, "epochs=40"},
+		{"{epochs: {values: [40, 20]}}", 0.9, ""}, // the first trial shows what more training gives
+	} {
+		file, ends := "name: test\ntrainer: fake\nmethod: grid\nmetric: {name: loss, goal: minimize}\nparameters: "+c.parameters, c.ends
+		s := sweep(t, file, 2, func(tr *sweeps.Trial) {
+			reports("loss", func(sweeps.Params) float64 { return []float64{1.1, ends + 3*math.Exp(-19.0/8)}[tr.Index] })(tr)
+		})
 		s.Points = func(string) func([]*results.Row) (map[int64][]plot.Point, error) {
 			return func([]*results.Row) (map[int64][]plot.Point, error) {
 				points := map[int64][]plot.Point{}
@@ -251,9 +258,10 @@ func TestReportOfTrainingsThatHadNotEnded(t *testing.T) {
 				return points, nil
 			}
 		}
-		const says = "Training has not converged. With lr=0.2, loss still improves at the last step, so the ranking may change."
-		if _, markdown := both(t, s); strings.Contains(markdown, says) != late {
-			t.Errorf("the loss approaches %v, and the report says\n%s", ends, markdown)
+		_, markdown := both(t, s)
+		_, warning, _ := strings.Cut(markdown, "Training has not converged. With ")
+		if moving, _, _ := strings.Cut(warning, ", loss still improves at the last step"); moving != c.moving {
+			t.Errorf("%s: the loss approaches %v, and the report says\n%s", c.parameters, ends, markdown)
 		}
 	}
 }
@@ -384,6 +392,28 @@ func TestMetricsThatBelongTogetherShareAFigure(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("the figures of curves (-want +got):\n%s", diff)
+	}
+}
+
+func TestTrainingAndTestOfAQuantityShareAFigure(t *testing.T) {
+	const file = "trainer: fake\nmethod: grid\nmetric: {name: test_acc_top5, goal: maximize}\nparameters: {lr: {values: [1, 2, 3, 4]}}\n"
+	_, markdown := both(t, sweep(t, file, 4, func(tr *sweeps.Trial) {
+		for _, name := range strings.Fields("test_acc_top1 test_acc_top3 test_acc_top5 train_acc_top1 train_acc_top3 train_acc_top5") {
+			reports(name, func(sweeps.Params) float64 { return float64(tr.Index + 1) })(tr)
+		}
+	}))
+	for _, quantity := range []string{"acc_top1", "acc_top3", "acc_top5"} {
+		if caption := "*test_" + quantity + " and train_" + quantity + " by step"; !strings.Contains(markdown, caption) {
+			t.Errorf("the report lacks %q:\n%s", caption, markdown)
+		}
+	}
+}
+
+func TestSweepFileIsShownWithoutPadding(t *testing.T) {
+	const parameters, text = "parameters: {lr: {values: [1, 2]}}\n\n", "description: |\n  one\n\n\n  two\n"
+	s := sweep(t, "trainer: fake\nmethod: grid\n"+parameters+"\n\n\n"+text, 2, func(*sweeps.Trial) {})
+	if _, markdown := both(t, s); !strings.Contains(markdown, parameters+text) {
+		t.Errorf("the report says\n%s", markdown)
 	}
 }
 
