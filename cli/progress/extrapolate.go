@@ -127,7 +127,7 @@ func timingOf(t *sweeps.Trial, metric string, times []time.Time, at time.Time) c
 		curve.interval = min(curve.last.Sub(t.Started), t.Duration(at)) / own // the worker's clock may be ahead
 	case own > 1: // the first one is excluded, because the attempt may have resumed within an epoch
 		curve.interval = curve.last.Sub(times[inherited]) / (own - 1)
-	case inherited > 1:
+	case inherited > 2, inherited == 2 && t.Attempts() <= 2: // a single interval of several attempts may be an interruption
 		var intervals []time.Duration
 		for i := 1; i < inherited; i++ {
 			intervals = append(intervals, times[i].Sub(times[i-1]))

@@ -27,6 +27,8 @@ func TestETAOfLongTrials(t *testing.T) {
 		{"the worker's clock is ahead", "vit-baseline", 0, 1, 20, []int{-50, -60}, 80},
 		{"the worker's clock is behind", "vit-baseline", 0, 1, 20, []int{70, 60}, 70},
 		{"resumed twice", "vit-baseline", 0, 3, 2, []int{900, 890, 500}, 68},
+		{"resumed once after two epochs", "vit-baseline", 0, 2, 2, []int{900, 890}, 78},
+		{"interrupted between its only values", "vit-baseline", 0, 3, 2, []int{900, 500}, 0},
 		{"resumed on a faster machine", "vit-baseline", 0, 2, 14, []int{900, 870, 840, 11, 1}, 49},
 		{"resumed with an unknown speed", "vit-baseline", 0, 2, 2, []int{900}, 0},
 		{"the first trial of a chain", "vit-epochs", 0, 1, 10, []int{0}, 290},
