@@ -12,6 +12,8 @@ metric:
   name: test_accuracy
   goal: maximize
 continue: epochs
+checkpoints:
+  keep_best: 1 # once the model overfits, its last epoch is not its best
 parameters:
   epochs:
     values: [5, 10, 20, 30]
