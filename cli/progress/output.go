@@ -81,7 +81,7 @@ func DescribeModel(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus,
 	about := console.ByteSize(k.Size)
 	score, _ := ModelScore(file, sw.ReadFrom, k.Checkpoint)
 	if score != "" {
-		about += fmt.Sprintf(", step %d", k.Step)
+		about += ", " + CheckpointStep(file, k.Step)
 	}
 	lines := []string{fmt.Sprintf("`swath checkpoints get %s --out DIR` (%s)", name, about)}
 	if model.Index != best.Index {
@@ -144,6 +144,14 @@ func FindModel(ctx context.Context, a *app.App, cl *home.Client, best *sweeps.Tr
 	}
 	a.Warn("the model of trial %s/%d is not kept; using trial %[1]s/%[3]d%s, the best stored seed of the same configuration", st.Name, best.Index, t.Index, score)
 	return t, nil
+}
+
+// CheckpointStep names the step of a checkpoint. Built-in trainers count it in another unit than their scores, whose step is the epoch.
+func CheckpointStep(file *spec.Spec, step int64) string {
+	if file.Trainer != "" {
+		return fmt.Sprintf("optimizer step %d", step)
+	}
+	return fmt.Sprintf("step %d", step)
 }
 
 // ModelScore describes the value of the objective that goes with a checkpoint; empty for none. It is the model's own score only if the

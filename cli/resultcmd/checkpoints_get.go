@@ -145,14 +145,14 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if score != "" {
 		score = ", " + score + ","
 	}
-	step := fmt.Sprintf(" of step %d", found.Step)
+	step := " of " + progress.CheckpointStep(file, found.Step)
 	if found.Unclear || found.Step == 0 && score == "" { // the step is that of the objective, so it is unknown without one
 		step = ""
 	}
 	a.Note("checkpoint%s of trial %s/%d%s is in %s", step, st.Name, t.Index, score, opt.out)
 	switch {
 	case opt.best:
-		if warning := missedBestStep(file.Objective, t, found.Checkpoint); warning != "" {
+		if warning := missedBestStep(file, t, found.Checkpoint); warning != "" {
 			if list[0].Unclear {
 				warning += "\nhint: " + unclearScoreHint
 			}
@@ -258,14 +258,15 @@ type fetchedCheckpoint struct {
 
 // missedBestStep returns a warning if a trial had a better value at a step whose checkpoint is not kept, because the next one came too soon.
 // It names no interval, because that is a setting of the worker that ran the trial.
-func missedBestStep(o sweeps.Objective, t *sweeps.Trial, k sweeps.Checkpoint) string {
+func missedBestStep(file *spec.Spec, t *sweeps.Trial, k sweeps.Checkpoint) string {
+	o := file.Objective
 	value, step := t.Metrics[o.Name].Best(o.Goal)
 	if t.Metrics[o.Name].Count == 0 || !o.Goal.Better(value, k.Value) {
 		return ""
 	}
-	return fmt.Sprintf("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at step %d\n"+
+	return fmt.Sprintf("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at %s\n"+
 		"hint: workers do not upload every checkpoint of short epochs; to upload more, pass a lower --checkpoint-every to swath run or swath worker",
-		o.Name, value, step, k.Value, k.Step)
+		o.Name, value, step, k.Value, progress.CheckpointStep(file, k.Step))
 }
 
 // errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.
