@@ -91,6 +91,9 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 	if st.Total < 0 || st.State != sweeps.SweepRunning || st.AllWarnings.Has(sweeps.WarnSetAside) {
 		return ETA{}, false
 	}
+	if f.Spec.Continue != "" && st.Begun == 0 {
+		return ETA{}, false // the trials of a chain differ in length, so only a running one tells what is left
+	}
 	finished := p.MeanTrial()
 	known, sum := float64(p.Trials), p.time.Seconds()
 	var remaining, unknown []float64 // in seconds: what is left of running trials, and the age of those without known progress

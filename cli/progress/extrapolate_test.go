@@ -59,5 +59,11 @@ func TestETAOfLongTrials(t *testing.T) {
 		if got, ok := times.ETA(st, f, now); ok != (c.want > 0) || got.left.Round(time.Second) != time.Duration(c.want)*time.Minute {
 			t.Errorf("%s: %s left (%t), want %d minutes", c.name, got.left, ok, c.want)
 		}
+		if c.index > 0 {
+			st.Begun, st.Running = 0, nil
+			if got, ok := (TrialTimes{Trials: 1, time: 50 * time.Minute}).ETA(st, f, now); ok {
+				t.Errorf("%s: %s left before it starts, as if all trials were as short as the first", c.name, got.left)
+			}
+		}
 	}
 }
