@@ -52,15 +52,13 @@ func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
 
 // wasTrainedLonger reports whether another configuration differs from s only by a longer training, whose result needs no extrapolation.
 func (c *Conclusion) wasTrainedLonger(s *Configuration) bool {
-	lengths := search.Lengths(s.Params)
-	isLength := func(name string) bool { return name == c.file.Continue || lengths[name] > 0 }
 	return slices.ContainsFunc(c.compared, func(other *Configuration) bool {
 		longer := false
 		for _, name := range c.Names {
 			own, _ := s.Params.Get(name)
 			its, _ := other.Params.Get(name)
 			switch order := results.CompareValues(its, own); {
-			case order > 0 && isLength(name):
+			case order > 0 && c.isLength(name, s):
 				longer = true
 			case order != 0:
 				return false
@@ -68,6 +66,11 @@ func (c *Conclusion) wasTrainedLonger(s *Configuration) bool {
 		}
 		return longer
 	})
+}
+
+// isLength reports whether a parameter sets how long a configuration trains.
+func (c *Conclusion) isLength(name string, s *Configuration) bool {
+	return name == c.file.Continue || search.Lengths(s.Params)[name] > 0
 }
 
 // convergenceWarning says that the ranking may change. It is empty if no configuration may overtake the best one.

@@ -243,6 +243,9 @@ func (c *Conclusion) findEdges() (found []edge) {
 		if !(distance(best) <= 0.05) || x == 0 || !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(c.Unclear, name) {
 			continue
 		}
+		if end == "upper" && c.isLength(name, c.compared[0]) && c.lastValues() != "" {
+			continue // the best value of a curve improves with its length, even if the model overfits
+		}
 		if c.nearBound(name, best, end) && c.improvesToward(name, distance, values) {
 			found = append(found, edge{name, end, best})
 		}

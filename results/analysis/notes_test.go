@@ -207,3 +207,14 @@ func TestOneSeedNeedsNoStatistics(t *testing.T) {
 	contains(t, printed(t, file, rows, ReportOptions{}), ", one seed)")
 	contains(t, Conclude(file, rows).Told()[0], "better than 0.01 (across 4 pairs)")
 }
+
+func TestMoreEpochsAreNotAdvisedForAModelThatOverfits(t *testing.T) {
+	for last, advised := range map[float64]bool{0.69: true, 0.4: false} {
+		rows := []results.Row{tried(0.5, "epochs", int64(5)), tried(0.6, "epochs", int64(10)), tried(0.7, "epochs", int64(20))}
+		rows[2].Metrics = map[string]float64{"acc": last}
+		notes := concluded(t, "method: grid\n", rows).MainNotes()
+		if slices.Contains(notes, "Consider a wider range: epochs=20 (upper end).") != advised {
+			t.Errorf("the longest trial ends at %v, and the notes are %q", last, notes)
+		}
+	}
+}
