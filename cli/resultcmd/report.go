@@ -97,6 +97,9 @@ func (a *commands) report(ctx context.Context, names []string, opt reportOptions
 		} else { // the filter may exclude values on purpose
 			s.Claims = claimed.Claims
 		}
+		if err := a.addClaimedMetrics(ctx, cl, &s); err != nil {
+			return err
+		}
 		list = append(list, s)
 	}
 	d, err := report.New(list, console.Now())
@@ -166,6 +169,34 @@ func (a *commands) reported(ctx context.Context, cl *home.Client, name, where st
 	}
 	s.Open = openArtifact(ctx, cl)
 	return s, nil
+}
+
+// addClaimedMetrics adds the metrics that claims name to the rows, which have only those that the sweep file lists.
+func (a *commands) addClaimedMetrics(ctx context.Context, cl *home.Client, s *report.Sweep) error {
+	for _, claim := range s.Claims {
+		for _, m := range claim.Metrics {
+			if slices.ContainsFunc(s.Rows, func(r results.Row) bool { _, has := r.Metrics[m.Metric]; return has }) {
+				continue
+			}
+			_, found, err := a.query.Ask(ctx, cl, string(s.ID), results.Question{Where: s.Where, Sort: "index"}, "", m.Metric)
+			if errors.Is(err, sweeps.ErrInvalid) {
+				continue // no trial has it, which the verdict says
+			}
+			if err != nil {
+				return err
+			}
+			byIndex := map[int64]map[string]float64{}
+			for _, r := range found.Rows {
+				byIndex[r.Index] = r.Metrics
+			}
+			for _, r := range s.Rows {
+				if value, has := byIndex[r.Index][m.Metric]; has && r.Metrics != nil {
+					r.Metrics[m.Metric] = value
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // recordsOf returns a function that asks for the whole records of trials.
