@@ -95,3 +95,35 @@ func (fs *Files) updateBestEpochs(id sweeps.SweepID, change func([]sweeps.KeptCh
 		fs.cfg.Log.Warn("cannot remove checkpoints; retrying at the next start", "err", err)
 	}
 }
+
+// withInheritedBest replaces the best of a trial's checkpoints if its best epoch lies in a trial that it continued, which still has that model.
+func (c *Coordinator) withInheritedBest(t *sweeps.Trial, list []ListedCheckpoint) ([]ListedCheckpoint, error) {
+	file, err := c.currentSpec(t.Sweep)
+	if file == nil || file.Retention.Best == 0 {
+		return list, err
+	}
+	result, _ := t.Metrics[file.Objective.Name].Best(file.Objective.Goal)
+	hasResult := func(k ListedCheckpoint) bool { return k.Best && k.Value == result }
+	if slices.ContainsFunc(list, hasResult) {
+		return list, nil
+	}
+	attempts, err := c.training(t.Latest())
+	if err != nil {
+		return nil, err
+	}
+	for _, ref := range attempts {
+		earlier, err := c.Files.checkpointsOf(&sweeps.Trial{TrialKey: ref.TrialKey})
+		if err != nil {
+			return list, unlessNotFound(err)
+		}
+		if at := slices.IndexFunc(earlier, hasResult); at >= 0 {
+			list = slices.DeleteFunc(list, func(k ListedCheckpoint) bool { return !k.Last })
+			for i := range list {
+				list[i].Best = false
+			}
+			earlier[at].Last = false
+			return append(list, earlier[at]), nil
+		}
+	}
+	return list, nil
+}

@@ -20,6 +20,9 @@ func (c *Coordinator) Checkpoints(nameOrID, trial string) (list []ListedCheckpoi
 		if t, err = c.FindTrial(trial); err == nil {
 			list, err = c.Files.checkpointsOf(t)
 		}
+		if err == nil && len(list) > 0 {
+			list, err = c.withInheritedBest(t, list)
+		}
 	}
 	c.Files.Shared.lookForCopies(list)
 	return list, err

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 
 	"swath/sweeps"
@@ -56,12 +55,10 @@ func (c *Coordinator) withOutput(ref sweeps.AttemptRef, use func(*recordedOutput
 // parsedOutput is what rules find in recorded output.
 type parsedOutput struct {
 	series map[string][]sweeps.Point
-	lines  map[string]string // of each metric's first value
+	forms  map[string]sweeps.PrintedForm
 	doubts map[string]sweeps.Hint
 	// incomplete has the metrics that may have had more values in the omitted part of a shortened log.
 	incomplete map[string]bool
-	// beforeSingle has the last value of the earlier attempts, if the latest one has printed only one, which may be a final value.
-	beforeSingle map[string][]sweeps.Point
 }
 
 // parseOutput applies rules to an attempt's own output.
@@ -69,14 +66,14 @@ func (c *Coordinator) parseOutput(ref sweeps.AttemptRef, rules []sweeps.MetricRu
 	found.series, found.incomplete = map[string][]sweeps.Point{}, map[string]bool{}
 	err = c.withOutput(ref, func(o *recordedOutput) (err error) {
 		var points []sweeps.Point
-		points, found.lines, found.doubts, err = c.cfg.ReadOutput(rules, o.open("stdout"), o.open("stderr"))
+		points, found.forms, found.doubts, err = c.cfg.ReadOutput(rules, o.open("stdout"), o.open("stderr"))
 		for _, p := range points {
 			found.series[p.Metric] = append(found.series[p.Metric], p)
 		}
 		for metric, list := range found.series {
 			omits := max(o.omits[0], o.omits[1])
 			if omits > sweeps.OmitsNothing {
-				omits = o.omissionAround(found.lines[metric])
+				omits = o.omissionAround(found.forms[metric].Line)
 			}
 			isOnBars := slices.ContainsFunc(list, func(p sweeps.Point) bool { return p.Partial })
 			found.incomplete[metric] = omits == sweeps.OmitsLines || omits == sweeps.OmitsBars && isOnBars
@@ -96,30 +93,4 @@ func (o *recordedOutput) omissionAround(line string) sweeps.Omission {
 		return o.omits[0]
 	}
 	return o.omits[1]
-}
-
-// readOutput is parseOutput in the units of the sweep. If the attempt resumed from an earlier attempt, the beginning of its series comes
-// from the earlier attempt's output.
-func (c *Coordinator) readOutput(ref sweeps.AttemptRef, rules []sweeps.MetricRule) (all parsedOutput, err error) {
-	all = parsedOutput{series: map[string][]sweeps.Point{}, doubts: map[string]sweeps.Hint{}, incomplete: map[string]bool{}, beforeSingle: curveSet{}}
-	if rules, err = c.inUnits(ref.Sweep, rules); err != nil {
-		return all, err
-	}
-	for ; ref.Attempt > 0; ref.Attempt-- {
-		own, err := c.parseOutput(ref, rules)
-		if err != nil {
-			return all, err
-		}
-		maps.Copy(all.doubts, own.doubts)
-		for metric, earlier := range own.series {
-			later := all.series[metric]
-			if len(later) == 1 {
-				all.beforeSingle[metric] = []sweeps.Point{earlier[len(earlier)-1]}
-			}
-			earlier = slices.DeleteFunc(earlier, func(p sweeps.Point) bool { return len(later) > 0 && p.Step >= later[0].Step })
-			all.series[metric] = append(earlier, later...)
-			all.incomplete[metric] = all.incomplete[metric] || own.incomplete[metric] && len(earlier) > 0
-		}
-	}
-	return all, nil
 }

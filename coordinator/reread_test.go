@@ -38,9 +38,9 @@ func (w *world) restartWith(change func(*coordinator.Config)) {
 
 // readLines is a small [coordinator.ReadOutput]. The step is the line's number, and a rule without a pattern matches NAME=VALUE.
 // A value in seconds is converted if the rule asks for milliseconds. A name on a line with task= is ambiguous.
-func readLines(rules []sweeps.MetricRule, stdout, _ io.Reader) (points []sweeps.Point, lines map[string]string, doubts map[string]sweeps.Hint, err error) {
+func readLines(rules []sweeps.MetricRule, stdout, _ io.Reader) (points []sweeps.Point, forms map[string]sweeps.PrintedForm, doubts map[string]sweeps.Hint, err error) {
 	text, err := io.ReadAll(stdout)
-	lines, doubts = map[string]string{}, map[string]sweeps.Hint{}
+	forms, doubts = map[string]sweeps.PrintedForm{}, map[string]sweeps.Hint{}
 	for _, r := range rules {
 		pattern, err := regexp.Compile(cmp.Or(r.Pattern, r.Name+`=([\d.]+)`))
 		if err != nil {
@@ -53,14 +53,14 @@ func readLines(rules []sweeps.MetricRule, stdout, _ io.Reader) (points []sweeps.
 					value *= 1000
 				}
 				points = append(points, sweeps.Point{Metric: r.Name, Step: int64(step), Value: value})
-				lines[r.Name] = cmp.Or(lines[r.Name], line)
+				forms[r.Name] = cmp.Or(forms[r.Name], sweeps.PrintedForm{Line: line, Stepped: true})
 				if r.Pattern == "" && strings.Contains(line, "task=") {
 					doubts[r.Name] = sweeps.Hintf(sweeps.WarnDoubt, "%s matches several values", r.Name)
 				}
 			}
 		}
 	}
-	return points, lines, doubts, err
+	return points, forms, doubts, err
 }
 
 // withOutputReader is bubble for a coordinator that can read output, and has a worker with one slot.

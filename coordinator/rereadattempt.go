@@ -54,12 +54,12 @@ func (c *Coordinator) rereadAttempt(ref sweeps.AttemptRef, rules []sweeps.Metric
 		if err != nil {
 			return nil, doubt, err
 		}
-		// The output lacks the omitted part of a log, and what the trial has inherited.
+		// The output lacks the omitted part of a log, and may lack what the trial has inherited.
 		isLastOnly := slices.ContainsFunc(rules, func(r sweeps.MetricRule) bool { return r.Name == name && r.Last })
 		isShortened := parsed.incomplete[name] && !isLastOnly
 		hasInherited := len(recorded) > len(series[name]) && endsWith(recorded, series[name])
-		resumedAtEnd := len(recorded) > 1 && parsed.beforeSingle[name] != nil && endsWith(recorded, parsed.beforeSingle[name])
-		if isShortened && isSampleOf(recorded, series[name]) || !found(name) && (hasInherited || resumedAtEnd) {
+		resumedAtEnd := len(recorded) > 1 && parsed.beforeSingle(name) != nil && endsWith(recorded, parsed.beforeSingle(name))
+		if isShortened && isSampleOf(recorded, series[name]) || !found(name) && (hasInherited || resumedAtEnd) || !isLastOnly && parsed.confirms(name, recorded) {
 			continue
 		}
 		if _, named := exact[name]; isShortened && (named || has) {

@@ -110,9 +110,9 @@ type MetricStore interface {
 	Close() error
 }
 
-// ReadOutput parses metrics from the output of an attempt. It returns the points in order, each with its step, and the
-// line of each metric's first point. doubts has a warning for each metric whose name matches several values.
-type ReadOutput func(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, lines map[string]string, doubts map[string]sweeps.Hint, err error)
+// ReadOutput parses metrics from the output of an attempt. It returns the points in order, each with its step, and how
+// each metric was printed. doubts has a warning for each metric whose name matches several values.
+type ReadOutput func(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, forms map[string]sweeps.PrintedForm, doubts map[string]sweeps.Hint, err error)
 
 // SurveyOutput finds all metrics in the output of an attempt, likely settings last. It thins long curves, but keeps their values at a step.
 // units has the units in which to return metrics.

@@ -3,7 +3,6 @@ package coordinator
 import (
 	"cmp"
 	"fmt"
-	"iter"
 	"maps"
 	"math"
 	"slices"
@@ -310,52 +309,6 @@ func (v metricView) keep(found []sweeps.PrintedCurve, params sweeps.Params, reco
 		kept[c.Metric] = c.Points
 	}
 	return kept
-}
-
-// predecessor returns the attempt whose training an attempt may have continued.
-func (c *Coordinator) predecessor(t *sweeps.Trial, ref sweeps.AttemptRef) (before sweeps.AttemptRef, has bool, err error) {
-	if ref.Attempt > 1 && ref.Attempt-1 != t.FreshAfter {
-		ref.Attempt--
-		return ref, true, nil
-	}
-	l, err := c.currentParsed(t.Sweep)
-	if err != nil {
-		return before, false, err
-	}
-	parent := t.Index
-	switch {
-	case t.Origin.Kind == sweeps.OriginContinued:
-		parent = t.Origin.Parent
-	case t.Lineage != nil:
-		parent = t.Lineage.Parent
-	case l != nil && l.spec.Continue != "" && t.Origin.Kind == "":
-		if previous, isChained := l.plan.ChainPrev(t.Index); isChained {
-			parent = previous
-		}
-	}
-	if parent >= t.Index {
-		return before, false, nil
-	}
-	rows, err := c.store.Rows(t.Sweep, []int64{parent})
-	if err != nil || rows[0] == nil {
-		return before, false, unlessNotFound(err)
-	}
-	return rows[0].Latest(), true, nil
-}
-
-// lineage yields an attempt and its predecessors, the latest first.
-func (c *Coordinator) lineage(ref sweeps.AttemptRef) iter.Seq2[sweeps.AttemptRef, error] {
-	return func(yield func(sweeps.AttemptRef, error) bool) {
-		for ref, has := ref, true; has && yield(ref, nil); {
-			rows, err := c.store.Rows(ref.Sweep, []int64{ref.Index})
-			if has = err == nil && rows[0] != nil; has {
-				ref, has, err = c.predecessor(rows[0], ref)
-			}
-			if err = unlessNotFound(err); err != nil {
-				yield(ref, err)
-			}
-		}
-	}
 }
 
 // inherited returns the unlisted metrics of an earlier attempt.

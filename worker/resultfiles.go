@@ -66,8 +66,8 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 		folder.ended = ended
 	}
 	hasResult := func(text string) bool {
-		_, lines, _, err := exec.ReadOutput(at.task.Metrics, strings.NewReader(withTitle("file", text)), strings.NewReader(""))
-		return err == nil && lines[objective] != ""
+		_, forms, _, err := exec.ReadOutput(at.task.Metrics, strings.NewReader(withTitle("file", text)), strings.NewReader(""))
+		return err == nil && forms[objective].Line != ""
 	}
 	file, text, own := "", "", true
 	for _, dir := range at.ownDirs() {

@@ -84,7 +84,10 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective, selects
 		if t == nil || t.State != sweeps.TrialFinished { // changed since the columns were read
 			continue
 		}
-		text := c.outputOf(t)
+		text, err := c.outputOf(t)
+		if err != nil {
+			return nil, err
+		}
 		if len(text) == 1 {
 			continue
 		}
@@ -148,19 +151,18 @@ func (c *Checks) sampleFinished(sw *sweeps.Sweep) iter.Seq2[int64, error] {
 	}
 }
 
-// outputOf returns the ends of a trial's streams. If the trial resumed, its curve begins in the output of earlier attempts.
-func (c *Checks) outputOf(t *sweeps.Trial) string {
-	const maxEarlier = 3
-	ref := t.Latest()
-	if len(t.Checkpoints) > 0 && !t.Reused() {
-		ref.Attempt = max(t.FreshAfter+1, ref.Attempt-maxEarlier)
+// outputOf returns the ends of a trial's streams. If the trial resumed or continued another one, its curve begins in the output of earlier attempts.
+func (c *Checks) outputOf(t *sweeps.Trial) (string, error) {
+	attempts, err := c.Training(t.Latest())
+	if len(t.Checkpoints) == 0 { // its retries started over
+		attempts = slices.DeleteFunc(attempts, func(ref sweeps.AttemptRef) bool { return ref.TrialKey == t.Latest().TrialKey && ref != t.Latest() })
 	}
 	var stdout, stderr strings.Builder
-	for ; ref.Attempt <= t.Latest().Attempt; ref.Attempt++ {
+	for _, ref := range attempts[max(0, len(attempts)-MaxComparedOutputs):] {
 		stdout.WriteString(c.ends(ref, "stdout"))
 		stderr.WriteString(c.ends(ref, "stderr"))
 	}
-	return stdout.String() + "\n" + stderr.String()
+	return stdout.String() + "\n" + stderr.String(), err
 }
 
 // ends returns the beginning and the end of a stream. The results of a training stand there.

@@ -40,6 +40,8 @@ type Sources struct {
 	Logs    Logs
 	// Earlier returns the sweeps of a sweep's warm_start.
 	Earlier func(*sweeps.Sweep, *spec.Spec) ([]spec.Source, error)
+	// Training returns an attempt and those that it may have resumed or continued, the earliest first.
+	Training func(sweeps.AttemptRef) ([]sweeps.AttemptRef, error)
 	// Judged reads the values of an attempt's objective that early stopping sees.
 	Judged func(file *spec.Spec, ref sweeps.AttemptRef, fn func(sweeps.Point) bool) error
 	// Usage reads the resource usage of an attempt.

@@ -156,21 +156,22 @@ func (f *Follower) CurveAt(metric string, then Moment, written time.Time) ([]Pla
 	return t.curves.history[metric], err
 }
 
-// ReadOutput reads the metrics from the printed output of an attempt. lines has the line of each
-// metric's first value, and doubts the result of [Ambiguity] for the metrics that have one.
-func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, lines map[string]string, doubts map[string]sweeps.Hint, err error) {
+// ReadOutput reads the metrics from the printed output of an attempt. doubts has the
+// result of [Ambiguity] for the metrics that have one.
+func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, forms map[string]sweeps.PrintedForm, doubts map[string]sweeps.Hint, err error) {
 	found, sources, err := scrape.ReadAll(scanRules(rules), stdout, stderr)
+	lastStep := map[string]int64{}
 	for _, p := range found {
-		points = append(points, sweeps.Point(p))
+		points, lastStep[p.Metric] = append(points, sweeps.Point(p)), p.Step
 	}
-	lines, doubts = map[string]string{}, map[string]sweeps.Hint{}
+	forms, doubts = map[string]sweeps.PrintedForm{}, map[string]sweeps.Hint{}
 	for metric, source := range sources {
-		lines[metric] = source.First.Line
+		forms[metric] = sweeps.PrintedForm{Line: source.First.Line, Stepped: source.Stepped, Counted: lastStep[metric] != source.Step}
 		if doubt := Ambiguity(metric, source); doubt.Text != "" {
 			doubts[metric] = doubt
 		}
 	}
-	return points, lines, doubts, err
+	return points, forms, doubts, err
 }
 
 // Ambiguity returns a warning if the name of a metric matches several values of a table, a document or a run of records.

@@ -1,0 +1,110 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+// epochStudy runs a chain of trials whose model is best in epoch 2, and then overfits. The last trial fails once, and resumes.
+// prefix begins each line of metrics.
+func epochStudy(t *testing.T, prefix string) (do func(...string) harness.Outcome) {
+	t.Helper()
+	script := harness.Write(t, "train.sh", `dir=$SWATH_CHECKPOINT_DIR epoch=0 epochs=$1
+if [ -e $dir/last.pt ]; then read epoch < $dir/last.pt; fi
+while [ $epoch -lt $epochs ]; do
+  epoch=$((epoch + 1))
+  echo "`+prefix+`val_acc=0.$((epoch == 1 ? 50 : 80 - epoch)) train_acc=0.$((90 + epoch))"
+  echo $epoch > $dir/last.pt
+  echo "{\"checkpoint\": \"last.pt\", \"step\": $epoch}" >> $SWATH_REPORT
+  if [ $epoch = 6 ]; then exit 1; fi
+done`)
+	file, home := harness.Write(t, "s.yaml", `name: s
+method: grid
+metric: {name: val_acc, goal: maximize}
+parameters: {epochs: {values: [2, 4, 8]}}
+continue: epochs
+retries: 1
+checkpoints: {keep_best: 1, keep_last: 1}
+command: [sh, `+script+`, '${epochs}']
+claims:
+  - {claim: It overfits., near: {train_acc: 1}, within: 0.05, noise: 0.001, at: {epochs: 8}}
+  - {claim: Unknown metric., near: {top5: 1}, within: 0.05}
+`), t.TempDir()
+	do = func(args ...string) harness.Outcome {
+		t.Helper()
+		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+	}
+	do("run", file, "--slots", "1").Stdout(t, "best trial: 0 (val_acc 0.78 at step 2") // all trials tie, which is no ambiguity
+	return do
+}
+
+func TestRereadKeepsWhatATrialInherited(t *testing.T) {
+	t.Parallel()
+	for name, prefix := range map[string]string{"epochs": "epoch=$epoch ", "fractional epochs": "epoch=$epoch.5 ", "no steps": ""} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			do := epochStudy(t, prefix)
+			const validation, training = "0.5 0.78 0.77 0.76 0.75 0.74 0.73 0.72", "0.91 0.92 0.93 0.94 0.95 0.96 0.97 0.98"
+			for _, c := range [][2]string{{"val_acc", validation}, {"train_acc", training}, {"val_acc", validation}} {
+				do("reread", "s", "--metrics", "val_acc="+c[0]+`=(\S+)`)
+				var values []string
+				for i, line := range strings.Fields(do("series", "s/2", "--metric", "val_acc", "--format", "csv").Out)[1:] {
+					cells := strings.Split(line, ",")
+					if values = append(values, cells[4]); cells[3] != fmt.Sprint(i+1) {
+						t.Errorf("read from %s, value %d has step %s", c[0], i+1, cells[3])
+					}
+				}
+				if got := strings.Join(values, " "); got != c[1] {
+					t.Errorf("read from %s, the curve is %s, want %s", c[0], got, c[1])
+				}
+			}
+			last := harness.Write(t, "last.yaml", "method: grid\ncommand: [sh]\nparameters: {x: {value: 1}}\nmetrics: [{name: val_acc, last: true}]\n")
+			do("reread", "s", "--metrics", last)
+			do("results", "s", "--columns", "best.val_acc", "--sort", "index", "--format", "csv").Stdout(t, "0.78", "0.76", "0.72")
+		})
+	}
+}
+
+func TestStudyOfAModelThatOverfits(t *testing.T) {
+	t.Parallel()
+	do, dir := epochStudy(t, "epoch=$epoch "), t.TempDir()
+	do("checkpoints", "get", "s/2", "--out", filepath.Join(dir, "last")).Stderr(t, "--best` fetches that model")
+	do("checkpoints", "get", "s/2", "--best", "--out", filepath.Join(dir, "best"))
+	do("report", "s", "-o", filepath.Join(dir, "r.md"))
+	do("report", "s", "--where", "epochs < 8", "-o", filepath.Join(dir, "short.md"))
+	for _, c := range [][2]string{
+		{"last/last.pt", "8\n"},
+		{"best/last.pt", "2\n"},
+		{"r.md", "| It overfits. | supported |"}, // the sweep file does not list train_acc
+		{"r.md", "No complete trial has a value of top5"},
+		{"short.md", "| It overfits. | undecided | No trial has epochs=8."},
+	} {
+		if got, err := os.ReadFile(filepath.Join(dir, c[0])); !strings.Contains(string(got), c[1]) {
+			t.Errorf("%s lacks %q (%v):\n%s", c[0], c[1], err, got)
+		}
+	}
+}
+
+func TestRereadAveragesTheFoldsBeforeAResume(t *testing.T) {
+	t.Parallel()
+	script := harness.Write(t, "train.sh", `if [ -e $SWATH_CHECKPOINT_DIR/last.pt ]; then printf 'fold 3 acc=0.5\nfold 4 acc=1\n'; exit; fi
+printf 'fold 1 acc=0.25\nfold 2 acc=0.25\n'
+echo 2 > $SWATH_CHECKPOINT_DIR/last.pt
+echo '{"checkpoint": "last.pt", "step": 2}' >> $SWATH_REPORT
+exit 1`)
+	file, home := harness.Write(t, "s.yaml", `method: grid
+metric: {name: acc, goal: maximize}
+metrics: [{name: acc, mean: true}]
+parameters: {x: {value: 1}}
+retries: 1
+command: [sh, `+script+"]\n"), t.TempDir()
+	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "(acc 0.5 ")
+	harness.Swath(t, "reread", "s", "--home", home).Want(t, 0).Stdout(t, "nothing changed")
+}
