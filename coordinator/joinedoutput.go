@@ -50,7 +50,7 @@ func (c *Coordinator) readOutput(ref sweeps.AttemptRef, rules []sweeps.MetricRul
 	maps.DeleteFunc(all.series, func(metric string, _ []sweeps.Point) bool { return printedBy[metric] != ref.TrialKey })
 	for _, r := range rules {
 		if r.Mean && len(all.series[r.Name]) > 0 && len(attempts) > 1 {
-			if err := c.joinMean(attempts, r, all.series); err != nil {
+			if err := c.joinMean(attempts, r, &all); err != nil {
 				return all, err
 			}
 		}
@@ -60,7 +60,7 @@ func (c *Coordinator) readOutput(ref sweeps.AttemptRef, rules []sweeps.MetricRul
 
 // joinMean replaces the mean that a resumed attempt printed with that of the whole training. It joins the text, because only that shows
 // which folds were repeated.
-func (c *Coordinator) joinMean(attempts []sweeps.AttemptRef, rule sweeps.MetricRule, series curveSet) error {
+func (c *Coordinator) joinMean(attempts []sweeps.AttemptRef, rule sweeps.MetricRule, all *joinedOutput) error {
 	_, t, err := readRecords(c.store, attempts[len(attempts)-1].TrialKey)
 	if err != nil || len(t.Checkpoints) == 0 {
 		return err
@@ -70,6 +70,7 @@ func (c *Coordinator) joinMean(attempts []sweeps.AttemptRef, rule sweeps.MetricR
 		err = cmp.Or(err, c.withOutput(attempt, func(o *recordedOutput) error {
 			for i, text := range o.text {
 				whole.text[i] = append(append(whole.text[i], text...), '\n')
+				whole.omits[i] = max(whole.omits[i], o.omits[i])
 			}
 			return nil
 		}))
@@ -77,9 +78,9 @@ func (c *Coordinator) joinMean(attempts []sweeps.AttemptRef, rule sweeps.MetricR
 	if err != nil {
 		return err
 	}
-	points, _, _, err := c.cfg.ReadOutput([]sweeps.MetricRule{rule}, whole.open("stdout"), whole.open("stderr"))
-	if len(points) > 0 {
-		series[rule.Name] = points
+	found, err := c.applyRules(&whole, []sweeps.MetricRule{rule})
+	if points := found.series[rule.Name]; len(points) > 0 {
+		all.series[rule.Name], all.incomplete[rule.Name] = points, found.incomplete[rule.Name]
 	}
 	return err
 }

@@ -63,23 +63,27 @@ type parsedOutput struct {
 
 // parseOutput applies rules to an attempt's own output.
 func (c *Coordinator) parseOutput(ref sweeps.AttemptRef, rules []sweeps.MetricRule) (found parsedOutput, err error) {
-	found.series, found.incomplete = map[string][]sweeps.Point{}, map[string]bool{}
 	err = c.withOutput(ref, func(o *recordedOutput) (err error) {
-		var points []sweeps.Point
-		points, found.forms, found.doubts, err = c.cfg.ReadOutput(rules, o.open("stdout"), o.open("stderr"))
-		for _, p := range points {
-			found.series[p.Metric] = append(found.series[p.Metric], p)
-		}
-		for metric, list := range found.series {
-			omits := max(o.omits[0], o.omits[1])
-			if omits > sweeps.OmitsNothing {
-				omits = o.omissionAround(found.forms[metric].Line)
-			}
-			isOnBars := slices.ContainsFunc(list, func(p sweeps.Point) bool { return p.Partial })
-			found.incomplete[metric] = omits == sweeps.OmitsLines || omits == sweeps.OmitsBars && isOnBars
-		}
+		found, err = c.applyRules(o, rules)
 		return err
 	})
+	return found, err
+}
+
+func (c *Coordinator) applyRules(o *recordedOutput, rules []sweeps.MetricRule) (parsedOutput, error) {
+	points, forms, doubts, err := c.cfg.ReadOutput(rules, o.open("stdout"), o.open("stderr"))
+	found := parsedOutput{series: curveSet{}, forms: forms, doubts: doubts, incomplete: map[string]bool{}}
+	for _, p := range points {
+		found.series[p.Metric] = append(found.series[p.Metric], p)
+	}
+	for metric, list := range found.series {
+		omits := max(o.omits[0], o.omits[1])
+		if omits > sweeps.OmitsNothing {
+			omits = o.omissionAround(forms[metric].Line)
+		}
+		isOnBars := slices.ContainsFunc(list, func(p sweeps.Point) bool { return p.Partial })
+		found.incomplete[metric] = omits == sweeps.OmitsLines || omits == sweeps.OmitsBars && isOnBars
+	}
 	return found, err
 }
 

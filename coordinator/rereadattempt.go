@@ -59,7 +59,9 @@ func (c *Coordinator) rereadAttempt(ref sweeps.AttemptRef, rules []sweeps.Metric
 		isShortened := parsed.incomplete[name] && !isLastOnly
 		hasInherited := len(recorded) > len(series[name]) && endsWith(recorded, series[name])
 		resumedAtEnd := len(recorded) > 1 && parsed.beforeSingle(name) != nil && endsWith(recorded, parsed.beforeSingle(name))
-		if isShortened && isSampleOf(recorded, series[name]) || !found(name) && (hasInherited || resumedAtEnd) || !isLastOnly && parsed.confirms(name, recorded) {
+		isPartOfRecorded := isShortened && isSampleOf(recorded, series[name]) || !found(name) && (hasInherited || resumedAtEnd)
+		isConfirmed := !isLastOnly && parsed.confirms(name, recorded)
+		if isPartOfRecorded || isConfirmed {
 			continue
 		}
 		if _, named := exact[name]; isShortened && (named || has) {

@@ -64,6 +64,10 @@ command:
 				t.Errorf("the promotions took %s attempts, want %s", got, c.attempts)
 			}
 			harness.Swath(t, "explain", "s/3", "--home", home).Want(t, 0).Stdout(t, c.why)
+			harness.Swath(t, "reread", "s", "--metrics", `loss=loss\D+(\d)`, "--home", home).Want(t, 0)
+			if got, want := column(4, "series", "s/3", "--metric", "loss"), "9 8 7 6 5 4 3 2"; c.curve == plain && got != want {
+				t.Errorf("reread with a pattern for the first digit, the curve is %s, want %s", got, want)
+			}
 		})
 	}
 }

@@ -108,3 +108,24 @@ command: [sh, `+script+"]\n"), t.TempDir()
 	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "(acc 0.5 ")
 	harness.Swath(t, "reread", "s", "--home", home).Want(t, 0).Stdout(t, "nothing changed")
 }
+
+func TestRereadKeepsAMeanIfAnEarlierLogWasShortened(t *testing.T) {
+	t.Parallel()
+	const script = `if [ -e $SWATH_CHECKPOINT_DIR/last.pt ]; then printf 'fold 9 acc=0.25\nfold 10 acc=0.25\n'; exit; fi
+for fold in 1 2 3 4 5 6 7 8; do
+  yes "$(printf '|%0998d' 0 | tr 0 '#')" | head -n 10000
+  echo "fold $fold acc=0.$((fold == 4 ? 75 : 25))"
+done
+echo 8 > $SWATH_CHECKPOINT_DIR/last.pt
+echo '{"checkpoint": "last.pt", "step": 8}' >> $SWATH_REPORT
+exit 1`
+	run, swath := scripted(t, script, "metrics: [{name: acc, mean: true}]\nretries: 1\n"+strings.Replace(accOfTwo, "[1, 2]", "[1]", 1))
+	run.Stdout(t, "(acc 0.3 ")
+	rules := harness.Write(t, "rules.yaml", `method: grid
+command: [sh]
+parameters: {x: {value: 1}}
+metrics: [{name: acc, pattern: 'acc=0\.(\d+)', mean: true}]
+`)
+	swath("reread", "s", "--metrics", rules).Want(t, 0)
+	swath("best", "s").Want(t, 0).Stdout(t, "acc 0.3\n").Stderr(t, "its log was shortened")
+}
