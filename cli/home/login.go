@@ -31,6 +31,11 @@ func (r Route) Login() string {
 	return login
 }
 
+// IsFirstUse reports whether there is no coordinator, login or home that could have sweeps.
+func (r Route) IsFirstUse() bool {
+	return r.Coordinator == "" && r.Login() == "" && !Exists(r.Home)
+}
+
 // TokenLogin is Login, but is empty after a login over SSH.
 func (r Route) TokenLogin() string {
 	if login := r.Login(); !IsSSH(login) {

@@ -95,7 +95,7 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 		}
 	}
 	cl, err := a.Config.Connect(ctx, home.ToRead)
-	if errors.Is(err, sweeps.ErrUnavailable) && a.Config.Coordinator == "" && a.Config.Login() == "" && !home.Exists(a.Config.Home) {
+	if errors.Is(err, sweeps.ErrUnavailable) && a.Config.IsFirstUse() {
 		a.Note("no sweeps yet\nhint: try `swath run @quickstart`")
 		return nil
 	}

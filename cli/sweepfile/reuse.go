@@ -104,7 +104,7 @@ func digestFile(sum io.Writer, name, path string) bool {
 // prints the reason and returns no error.
 func (a *Loader) PlanReuse(ctx context.Context, f *File) error {
 	cl, err := a.Config.Connect(ctx, home.ToReadHome)
-	if errors.Is(err, sweeps.ErrUnavailable) && a.Config.Coordinator == "" && a.Config.Login() == "" && !home.Exists(a.Config.Home) {
+	if errors.Is(err, sweeps.ErrUnavailable) && a.Config.IsFirstUse() {
 		a.Note("reuse: there are no results yet\nhint: first run or import the sweep to reuse")
 		return nil
 	}
