@@ -1,5 +1,5 @@
 # How long is it worth training?
-# Takes about 3 hours on two cores.
+# Takes about 4 hours on two cores.
 #
 #   swath run @vit-epochs --slots 1
 #
