@@ -91,9 +91,6 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 	if st.Total < 0 || st.State != sweeps.SweepRunning || st.AllWarnings.Has(sweeps.WarnSetAside) {
 		return ETA{}, false
 	}
-	if f.Spec.Continue != "" && st.Begun == 0 {
-		return ETA{}, false // the trials of a chain differ in length, so only a running one tells what is left
-	}
 	finished := p.MeanTrial()
 	known, sum := float64(p.Trials), p.time.Seconds()
 	var remaining, unknown []float64 // in seconds: what is left of running trials, and the age of those without known progress
@@ -114,7 +111,8 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 		known, sum, unstarted = known+1, sum+e.trial, unstarted-e.followers
 		remaining = append(remaining, max(0, e.left))
 	}
-	if sum == 0 {
+	// The trials of a chain differ in length, so only the progress of a running one tells what is left.
+	if sum == 0 || f.Spec.Continue != "" && len(remaining) == 0 {
 		return ETA{}, false
 	}
 	trial := sum / known

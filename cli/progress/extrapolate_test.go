@@ -60,8 +60,12 @@ func TestETAOfLongTrials(t *testing.T) {
 			t.Errorf("%s: %s left (%t), want %d minutes", c.name, got.left, ok, c.want)
 		}
 		if c.index > 0 {
+			untimed := TrialTimes{Trials: 1, time: 50 * time.Minute}
+			if got, ok := untimed.ETA(st, f, now); ok {
+				t.Errorf("%s: %s left before its speed is known", c.name, got.left)
+			}
 			st.Begun, st.Running = 0, nil
-			if got, ok := (TrialTimes{Trials: 1, time: 50 * time.Minute}).ETA(st, f, now); ok {
+			if got, ok := untimed.ETA(st, f, now); ok {
 				t.Errorf("%s: %s left before it starts, as if all trials were as short as the first", c.name, got.left)
 			}
 		}
