@@ -101,7 +101,7 @@ func withRerunHints(sw *sweeps.Sweep, file *spec.Spec, list sweeps.Warnings) swe
 	}
 	list = slices.Clone(list)
 	for i, w := range list {
-		isMisread := w.Kind == sweeps.WarnMixedReading || w.Kind == sweeps.WarnShortened
+		isMisread := w.Kind == sweeps.WarnMixedReading || w.Kind == sweeps.WarnShortened || w.Kind == sweeps.WarnRepeated
 		helps := isMisread || w.Kind == sweeps.WarnContinued || w.Kind == sweeps.WarnDiscontinuous || w.Kind == sweeps.WarnNotContinued && !file.Adjusts()
 		if !helps || w.Trial == sweeps.WholeSweep {
 			continue

@@ -1,7 +1,6 @@
 package coordinator
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -13,11 +12,15 @@ type joinedOutput struct {
 	parsedOutput
 	own     curveSet // the values of the latest attempt that printed each metric
 	printed curveSet // the values of all attempts in turn, including those that a later attempt repeated
+	// unlabeled has, for each attempt that printed any, the values of a mean that name no fold.
+	unlabeled map[string][][]float64
+	// mayRepeat has the metrics whose series may include values that a later attempt repeated.
+	mayRepeat map[string]bool
 }
 
 // readOutput is parseOutput for a whole training, in the units of the sweep. It omits the metrics that only other trials printed.
 func (c *Coordinator) readOutput(ref sweeps.AttemptRef, rules []sweeps.MetricRule) (all joinedOutput, err error) {
-	all = joinedOutput{own: curveSet{}, printed: curveSet{}}
+	all = joinedOutput{own: curveSet{}, printed: curveSet{}, unlabeled: map[string][][]float64{}, mayRepeat: map[string]bool{}}
 	all.series, all.doubts, all.incomplete = curveSet{}, map[string]sweeps.Hint{}, map[string]bool{}
 	if rules, err = c.inUnits(ref.Sweep, rules); err != nil {
 		return all, err
@@ -26,7 +29,7 @@ func (c *Coordinator) readOutput(ref sweeps.AttemptRef, rules []sweeps.MetricRul
 	if err != nil {
 		return all, err
 	}
-	printedBy := map[string]sweeps.TrialKey{}
+	printedBy := map[string]sweeps.AttemptRef{}
 	for _, attempt := range attempts {
 		found, err := c.parseOutput(attempt, rules)
 		if err != nil {
@@ -35,19 +38,25 @@ func (c *Coordinator) readOutput(ref sweeps.AttemptRef, rules []sweeps.MetricRul
 		maps.Copy(all.doubts, found.doubts)
 		for metric, own := range found.series {
 			head, form := all.series[metric], found.forms[metric]
-			isRetry := printedBy[metric] == attempt.TrialKey
+			isRetry := printedBy[metric].TrialKey == attempt.TrialKey
 			isResultOfShorter := !isRetry && len(head) == 1 && len(own) == 1 && own[0].Step != head[0].Step+1 // such as a test score
 			hasSteps := form.Stepped || own[0].HasEpoch
 			isSingle := slices.ContainsFunc(rules, func(r sweeps.MetricRule) bool { return r.Name == metric && (r.Last || r.Mean) })
-			if isSingle || isResultOfShorter || len(head) > 0 && !hasSteps && c.startedOver(attempt, isRetry) {
+			if isSingle || isResultOfShorter {
 				head = nil
+			} else if len(head) > 0 && !hasSteps {
+				kept, isExact := c.inheritedValues(attempt, printedBy[metric], len(head))
+				head, all.mayRepeat[metric] = head[:kept], kept > 0 && (all.mayRepeat[metric] || !isExact)
+			}
+			if len(form.Unlabeled) > 0 {
+				all.unlabeled[metric] = append(all.unlabeled[metric], form.Unlabeled)
 			}
 			all.series[metric] = joinCurves(head, own, form)
 			all.incomplete[metric] = found.incomplete[metric] || all.incomplete[metric] && len(all.series[metric]) > len(own)
-			all.own[metric], all.printed[metric], printedBy[metric] = own, append(all.printed[metric], own...), attempt.TrialKey
+			all.own[metric], all.printed[metric], printedBy[metric] = own, append(all.printed[metric], own...), attempt
 		}
 	}
-	maps.DeleteFunc(all.series, func(metric string, _ []sweeps.Point) bool { return printedBy[metric] != ref.TrialKey })
+	maps.DeleteFunc(all.series, func(metric string, _ []sweeps.Point) bool { return printedBy[metric].TrialKey != ref.TrialKey })
 	for _, r := range rules {
 		if r.Mean && len(all.series[r.Name]) > 0 && len(attempts) > 1 {
 			if err := c.joinMean(attempts, r, &all); err != nil {
@@ -56,33 +65,6 @@ func (c *Coordinator) readOutput(ref sweeps.AttemptRef, rules []sweeps.MetricRul
 		}
 	}
 	return all, nil
-}
-
-// joinMean replaces the mean that a resumed attempt printed with that of the whole training. It joins the text, because only that shows
-// which folds were repeated.
-func (c *Coordinator) joinMean(attempts []sweeps.AttemptRef, rule sweeps.MetricRule, all *joinedOutput) error {
-	_, t, err := readRecords(c.store, attempts[len(attempts)-1].TrialKey)
-	if err != nil || len(t.Checkpoints) == 0 {
-		return err
-	}
-	var whole recordedOutput
-	for _, attempt := range attempts {
-		err = cmp.Or(err, c.withOutput(attempt, func(o *recordedOutput) error {
-			for i, text := range o.text {
-				whole.text[i] = append(append(whole.text[i], text...), '\n')
-				whole.omits[i] = max(whole.omits[i], o.omits[i])
-			}
-			return nil
-		}))
-	}
-	if err != nil {
-		return err
-	}
-	found, err := c.applyRules(&whole, []sweeps.MetricRule{rule})
-	if points := found.series[rule.Name]; len(points) > 0 {
-		all.series[rule.Name], all.incomplete[rule.Name] = points, found.incomplete[rule.Name]
-	}
-	return err
 }
 
 // joinCurves appends an attempt's own values to those before it, without the ones that it repeats.
@@ -108,20 +90,37 @@ func joinCurves(head, own []sweeps.Point, form sweeps.PrintedForm) []sweeps.Poin
 	return joined
 }
 
-// startedOver reports whether an attempt's recorded objective has only its own values, which output without steps does not show. If it
-// printed no objective, only a retry is assumed to have started over.
-func (c *Coordinator) startedOver(ref sweeps.AttemptRef, isRetry bool) bool {
-	file, _ := c.currentSpec(ref.Sweep) // the caller has just read all of this
-	recorded, _ := c.metrics.Summaries(ref)
-	if file == nil {
-		return isRetry
+// inheritedValues returns how many of the earlier values of a metric an attempt kept, which output without steps does not show. The
+// recorded objective does, because its worker knew which values came after the checkpoint. previous printed the last of the earlier values.
+func (c *Coordinator) inheritedValues(ref, previous sweeps.AttemptRef, earlier int) (kept int, isExact bool) {
+	var before, now, printed int
+	if file, _ := c.currentSpec(ref.Sweep); file != nil { // the caller has just read all of this
+		count := func(of sweeps.AttemptRef) int {
+			recorded, _ := c.metrics.Summaries(of)
+			return int(recorded[file.ReadObjective()].Count)
+		}
+		found, _ := c.parseOutput(ref, sweeps.WithFinalValues(file.ReadRules(), file.ReadsFinalValues()))
+		before, now, printed = count(previous), count(ref), len(found.series[file.ReadObjective()])
 	}
-	found, _ := c.parseOutput(ref, sweeps.WithFinalValues(file.ReadRules(), file.ReadsFinalValues()))
-	printed := int64(len(found.series[file.ReadObjective()]))
-	if printed == 0 {
-		return isRetry
+	isRetry, inherited := previous.TrialKey == ref.TrialKey, now-printed
+	isRecordedCurve := printed > 0 && inherited >= 0 && (before > 1 || before == earlier)
+	switch {
+	case !isRetry && (printed == 0 || inherited > 0):
+		return earlier, true
+	case isRetry && !isRecordedCurve && c.hasCheckpoints(ref.TrialKey):
+		return earlier, false
+	case printed == 0 || inherited <= 0:
+		return 0, true
+	case before == earlier: // the metric has one value for each of the objective
+		return min(inherited, earlier), true
 	}
-	return recorded[file.ReadObjective()].Count <= printed
+	return earlier, false
+}
+
+// hasCheckpoints reports whether a trial's attempts may have resumed.
+func (c *Coordinator) hasCheckpoints(key sweeps.TrialKey) bool {
+	_, t, err := readRecords(c.store, key)
+	return err == nil && len(t.Checkpoints) > 0
 }
 
 // confirms reports whether a recorded curve is what the rules find. It is then more exact than the joined

@@ -53,7 +53,7 @@ func readLines(rules []sweeps.MetricRule, stdout, _ io.Reader) (points []sweeps.
 					value *= 1000
 				}
 				points = append(points, sweeps.Point{Metric: r.Name, Step: int64(step), Value: value})
-				forms[r.Name] = cmp.Or(forms[r.Name], sweeps.PrintedForm{Line: line, Stepped: true})
+				forms[r.Name] = sweeps.PrintedForm{Line: cmp.Or(forms[r.Name].Line, line), Stepped: true}
 				if r.Pattern == "" && strings.Contains(line, "task=") {
 					doubts[r.Name] = sweeps.Hintf(sweeps.WarnDoubt, "%s matches several values", r.Name)
 				}

@@ -70,6 +70,10 @@ func (c *Coordinator) rereadAttempt(ref sweeps.AttemptRef, rules []sweeps.Metric
 		if isShortened && has {
 			continue
 		}
+		if _, named := exact[name]; named && parsed.mayRepeat[name] {
+			doubt = cmp.Or(doubt, sweeps.Hintf(sweeps.WarnRepeated,
+				"it resumed, and prints %s without an epoch or a fold, so values that it repeated may count twice", name))
+		}
 		changed = append(changed, name)
 		points = append(points, series[name]...)
 	}

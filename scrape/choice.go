@@ -429,6 +429,16 @@ type part struct {
 	Bits  uint64 `json:"bits"` // of the number, because JSON has no NaN
 }
 
+// UnlabeledParts returns the values of a mean that name no fold or repetition.
+func (s *Source) UnlabeledParts() (values []float64) {
+	for _, p := range s.Parts {
+		if p.Label == "" {
+			values = append(values, math.Float64frombits(p.Bits))
+		}
+	}
+	return values
+}
+
 // average replaces a value by the mean of it and the parts so far. Of a part that has several values, the last one counts.
 func (s *Source) average(v *Value) {
 	if order := v.order(s.Kind, s.Form); order < 0 {

@@ -75,6 +75,7 @@ const (
 	WarnFinalValue   WarningKind = "final-value"
 	WarnOtherCurve   WarningKind = "other-curve"
 	WarnShortened    WarningKind = "shortened"
+	WarnRepeated     WarningKind = "repeated"
 	WarnOldReading   WarningKind = "old-reading"
 	WarnMixedReading WarningKind = "mixed-reading"
 
@@ -196,6 +197,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnFinalValue:   {LevelNote, 0, "an unlabeled value after the training would choose another winner", false, false},
 	WarnOtherCurve:   {LevelResults, 0, "trials are ranked by a recorded curve, but other printed numbers could be the objective", false, false},
 	WarnShortened:    {LevelResults, ByRerun | ByReread, "a metric could not be read again, because the middle of a long log is missing", false, false},
+	WarnRepeated:     {LevelResults, ByRerun, "`reread` cannot tell which values a resumed trial repeated", false, false},
 	WarnOldReading:   {LevelResults, 0, "the sweep keeps the reading of an older release, and `reread` would change its winner", false, false},
 	WarnMixedReading: {LevelResults, ByRerun, "the objective of a trial was not read like that of the others", false, false},
 

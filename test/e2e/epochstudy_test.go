@@ -129,3 +129,45 @@ metrics: [{name: acc, pattern: 'acc=0\.(\d+)', mean: true}]
 	swath("reread", "s", "--metrics", rules).Want(t, 0)
 	swath("best", "s").Want(t, 0).Stdout(t, "acc 0.3\n").Stderr(t, "its log was shortened")
 }
+
+// TestRereadCountsARepeatedValueOnce has a script that prints no epochs or folds. It fails twice, each time one value after its checkpoint.
+func TestRereadCountsARepeatedValueOnce(t *testing.T) {
+	t.Parallel()
+	const script = `model=$SWATH_CHECKPOINT_DIR/last.pt saved=0
+if [ -e $model ]; then read saved < $model; fi
+for n in $((saved + 1)) $((saved + 2)); do echo "acc=$n f1=1$n"; done
+if [ $n = 6 ]; then exit; fi
+echo $n > $model
+echo "{\"checkpoint\": \"last.pt\", \"step\": $n}" >> $SWATH_REPORT
+sleep 3
+echo "acc=$((n + 1)) f1=1$((n + 1))"
+exit 1`
+	const curve, mean, pattern = "name: acc", "name: acc, mean: true", `, pattern: 'f1=(\d+)'`
+	for name, c := range map[string]struct {
+		before, after, want string
+		warns               bool
+	}{
+		"the same mean":        {mean, mean, "3.5", false},
+		"the mean of a curve":  {curve, mean, "3.5", false},
+		"another curve":        {curve, curve + pattern, "11 12 13 14 15 16", false},
+		"another mean":         {mean, mean + pattern, "13.625", true},
+		"a curve after a mean": {mean, curve + pattern, "11 12 13 13 14 15 15 16", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			_, swath := scripted(t, script, "metrics: [{"+c.before+"}]\nretries: 2\n"+strings.Replace(accOfTwo, "[1, 2]", "[1]", 1))
+			rules := harness.Write(t, "rules.yaml", "method: grid\nmetrics: [{"+c.after+"}]\n"+accOfTwo)
+			for range 2 { // the first reread's values must not pass for those of the worker
+				swath("reread", "s", "--metrics", rules).Want(t, 0)
+				var values []string
+				for _, line := range strings.Fields(swath("series", "s/0", "--metric", "acc", "--format", "csv").Want(t, 0).Out)[1:] {
+					values = append(values, strings.Split(line, ",")[4])
+				}
+				warnings := swath("best", "s").Want(t, 0).Err
+				if got := strings.Join(values, " "); got != c.want || strings.Contains(warnings, "may count twice") != c.warns {
+					t.Errorf("the values are %s, want %s; the warnings are:\n%s", got, c.want, warnings)
+				}
+			}
+		})
+	}
+}

@@ -166,7 +166,9 @@ func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []s
 	}
 	forms, doubts = map[string]sweeps.PrintedForm{}, map[string]sweeps.Hint{}
 	for metric, source := range sources {
-		forms[metric] = sweeps.PrintedForm{Line: source.First.Line, Stepped: source.Stepped, Counted: lastStep[metric] != source.Step}
+		forms[metric] = sweeps.PrintedForm{
+			Line: source.First.Line, Stepped: source.Stepped, Counted: lastStep[metric] != source.Step, Unlabeled: source.UnlabeledParts(),
+		}
 		if doubt := Ambiguity(metric, source); doubt.Text != "" {
 			doubts[metric] = doubt
 		}
