@@ -11,11 +11,11 @@ import (
 // which folds were repeated. Without labels, only the recorded values can show that.
 func (c *Coordinator) joinMean(attempts []sweeps.AttemptRef, rule sweeps.MetricRule, all *joinedOutput) error {
 	latest := attempts[len(attempts)-1]
-	if !c.hasCheckpoints(latest.TrialKey) {
-		return nil
+	_, t, err := readRecords(c.store, latest.TrialKey)
+	if err != nil || len(t.Checkpoints) == 0 {
+		return err
 	}
 	var whole recordedOutput
-	var err error
 	for _, attempt := range attempts {
 		err = cmp.Or(err, c.withOutput(attempt, func(o *recordedOutput) error {
 			for i, text := range o.text {
