@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"swath/coordinator"
+	"swath/coordinator/files"
 	"swath/sweeps"
 )
 
@@ -132,7 +132,7 @@ func TestLargeArtifactsOfTheBestTrialAreKept(t *testing.T) {
 			ref := at("s", int64(i), 1)
 			w.leave(ref, "plot", 10)
 			a := sweeps.Artifact{Ref: ref, Name: "model", Size: int64(trial.size)}
-			wanted, err := w.Files.Artifacts.Offer("a", a, coordinator.ArtifactOffer{})
+			wanted, err := w.Files.Artifacts.Offer("a", a, files.ArtifactOffer{})
 			if err != nil || wanted != (trial.size <= 1000) {
 				t.Fatalf("the offer of trial %d: wanted is %v, %v", i, wanted, err)
 			}

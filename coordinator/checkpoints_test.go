@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"swath/coordinator"
 	"swath/coordinator/dispatch"
+	"swath/coordinator/files"
 	"swath/coordinator/storetest"
 	"swath/sweeps"
 )
@@ -96,7 +96,7 @@ func TestCheckpointIsHandedToTheNextAttempt(t *testing.T) {
 		n := w.connect("b", 1)
 		time.Sleep(2 * time.Second) // the back-off
 		n.wantSaid("start s/0#2 from step 10")
-		if err := w.save("a", at("s", 0, 1), 15, content("late", 100), 1); !errors.Is(err, coordinator.ErrRefused) {
+		if err := w.save("a", at("s", 0, 1), 15, content("late", 100), 1); !errors.Is(err, files.ErrRefused) {
 			t.Errorf("the checkpoint of a superseded attempt: %v", err)
 		}
 		n.run(at("s", 0, 2), sweeps.ClassOK)
@@ -197,7 +197,7 @@ func TestLastAndBestAreKept(t *testing.T) {
 		w.restart()
 		w.wantFiles(6)
 		list, err := w.Checkpoints("", "name-s/2")
-		if err != nil || len(list) != 2 || !slices.IsSortedFunc(list, func(a, b coordinator.ListedCheckpoint) int { return b.Saved.Compare(a.Saved) }) {
+		if err != nil || len(list) != 2 || !slices.IsSortedFunc(list, func(a, b files.ListedCheckpoint) int { return b.Saved.Compare(a.Saved) }) {
 			t.Errorf("of trial 2: %+v, %v", list, err)
 		}
 	})
@@ -238,7 +238,7 @@ func TestOrphansAreCollected(t *testing.T) {
 
 func TestQuotaEvictsTheLeastValuable(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.quota = coordinator.Quota{Total: 250}
+		w.quota = files.Quota{Total: 250}
 		w.restart()
 		m := w.connect("a", 3)
 		w.submit("s", 3, "checkpoints: {keep_last: 1}")
@@ -258,7 +258,7 @@ func TestQuotaEvictsTheLeastValuable(t *testing.T) {
 		// A final model that is too large for the quota is refused, with the reason where users look.
 		huge := sweeps.Checkpoint{Step: 3, Digest: storetest.Digest(content("huge", 300)), Size: 300, Final: true}
 		_, err := w.Files.Upload("a", at("s", 2, 1), huge)
-		if !errors.Is(err, coordinator.ErrRefused) || !strings.Contains(err.Error(), "300 bytes") || !strings.Contains(err.Error(), "checkpoint-quota") {
+		if !errors.Is(err, files.ErrRefused) || !strings.Contains(err.Error(), "300 bytes") || !strings.Contains(err.Error(), "checkpoint-quota") {
 			t.Errorf("huge: %v", err)
 		}
 		w.wantKept("s", "0 at 1, 2 at 2")
@@ -281,7 +281,7 @@ func TestQuotaEvictsTheLeastValuable(t *testing.T) {
 // The quota bounds the uploads under way, and what is stored apart from resume points.
 func TestQuotaHoldsForUploadsAtOnce(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.quota = coordinator.Quota{Total: 1000}
+		w.quota = files.Quota{Total: 1000}
 		w.restart()
 		m := w.connect("a", 8)
 		w.submit("s", 8, "")
@@ -294,7 +294,7 @@ func TestQuotaHoldsForUploadsAtOnce(t *testing.T) {
 			}
 			return total
 		}
-		var begun []*coordinator.Upload
+		var begun []*files.Upload
 		for i := range int64(8) {
 			m.Started(at("s", i, 1), 0, nil)
 			data := content(fmt.Sprint("ck", i), 400)
@@ -330,7 +330,7 @@ func TestQuotaHoldsForUploadsAtOnce(t *testing.T) {
 func TestQuotaOfOneCheckpoint(t *testing.T) {
 	for seed := range 10 { // nothing depends on the order of a map
 		bubble(t, func(w *world) {
-			w.quota = coordinator.Quota{Total: 150}
+			w.quota = files.Quota{Total: 150}
 			w.restart()
 			m := w.connect("a", 1)
 			w.submit("s", 1, "checkpoints: {keep_last: 1, keep_best: 1}")
@@ -360,7 +360,7 @@ func TestQuotaOfOneCheckpoint(t *testing.T) {
 // Checkpoints never fill the disk that the store is on.
 func TestReserveOfTheDiskIsLeftAlone(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.quota = coordinator.Quota{Reserve: 1000}
+		w.quota = files.Quota{Reserve: 1000}
 		w.files.Total, w.files.Free = 20_000, 1050
 		w.restart()
 		m := w.connect("a", 2)
@@ -369,7 +369,7 @@ func TestReserveOfTheDiskIsLeftAlone(t *testing.T) {
 		m.Started(at("s", 1, 1), 0, nil)
 		must(t, w.save("a", at("s", 0, 1), 1, content("fits", 50), 0))
 		w.files.Free = 1000
-		if err := w.save("a", at("s", 1, 1), 1, content("does not", 60), 0); !errors.Is(err, coordinator.ErrRefused) || !strings.Contains(err.Error(), "reserved") {
+		if err := w.save("a", at("s", 1, 1), 1, content("does not", 60), 0); !errors.Is(err, files.ErrRefused) || !strings.Contains(err.Error(), "reserved") {
 			t.Errorf("over the reserve: %v", err)
 		}
 		m.exit(at("s", 0, 1), sweeps.ClassOK)

@@ -14,7 +14,9 @@ import (
 	"time"
 
 	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
+	"swath/coordinator/files"
 	"swath/coordinator/storetest"
 	"swath/sweeps"
 )
@@ -32,7 +34,7 @@ type world struct {
 	logs    *storetest.FaultLogs
 	files   *storetest.MemBlobs
 	shared  storetest.MemReferences
-	quota   coordinator.Quota
+	quota   files.Quota
 	left    *storetest.MemArtifacts
 	most    int64 // bytes of artifacts
 	log     strings.Builder
@@ -650,7 +652,7 @@ func TestLeaseOutlastsAStuckPointOrLogStore(t *testing.T) {
 				m.Started(ref, 0, nil)
 				synctest.Wait()
 				free := time.Now().Add(stuck)
-				w.metrics.Decide = func([]coordinator.Batch) storetest.Verdict { time.Sleep(time.Until(free)); return storetest.Pass }
+				w.metrics.Decide = func([]curves.Batch) storetest.Verdict { time.Sleep(time.Until(free)); return storetest.Pass }
 				w.logs.Decide = func(sweeps.AttemptRef, string) storetest.Verdict { time.Sleep(time.Until(free)); return storetest.Pass }
 				go func() { // as the transport's receiver does
 					for i := range int64(1000) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
 	"swath/sweeps/search"
@@ -42,7 +43,7 @@ type seen struct {
 }
 
 // addEarlyStoppers creates the missing earlyStoppers of the batches' sweeps. It must run before their points are recorded.
-func (in *ingester) addEarlyStoppers(ctx context.Context, batches []Batch) {
+func (in *ingester) addEarlyStoppers(ctx context.Context, batches []curves.Batch) {
 	for _, b := range batches {
 		if _, outdated := in.outdated.LoadAndDelete(b.Ref.Sweep); outdated {
 			delete(in.earlyStoppers, b.Ref.Sweep)
@@ -116,7 +117,7 @@ func (in *ingester) earlyStopPoints(e *earlyStopper, ref sweeps.AttemptRef) (poi
 
 // checkEarlyStopping passes newly recorded points to the earlyStoppers of their sweeps. It reports attempts that have reached a
 // target, and returns the attempts to stop. next is the number of points that each attempt now has.
-func (in *ingester) checkEarlyStopping(batches []Batch, next []int64) (stops []dispatch.EndEarly) {
+func (in *ingester) checkEarlyStopping(batches []curves.Batch, next []int64) (stops []dispatch.EndEarly) {
 	for i, b := range batches {
 		e := in.earlyStoppers[b.Ref.Sweep]
 		if e == nil || next[i] < b.First+int64(len(b.Points)) {
@@ -167,7 +168,7 @@ func (in *ingester) checkEarlyStopping(batches []Batch, next []int64) (stops []d
 }
 
 // beginAttempt prepares for all recorded points of a batch's attempt.
-func (in *ingester) beginAttempt(e *earlyStopper, b Batch, recorded []sweeps.Point) error {
+func (in *ingester) beginAttempt(e *earlyStopper, b curves.Batch, recorded []sweeps.Point) error {
 	if e.pruner == nil {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/coordinator/storetest"
 	"swath/sweeps"
@@ -20,7 +21,7 @@ import (
 func TestPointsOnAFullDisk(t *testing.T) {
 	for _, verdict := range []storetest.Verdict{storetest.FailBefore, storetest.FailAfter} {
 		bubble(t, func(w *world) {
-			w.metrics.Decide = func([]coordinator.Batch) storetest.Verdict { return verdict }
+			w.metrics.Decide = func([]curves.Batch) storetest.Verdict { return verdict }
 			w.submit("s", 1, "")
 			a := w.connect("a", 1)
 			a.wantSaid("start s/0#1")
@@ -110,7 +111,7 @@ func TestWhateverFailsIsRecordedOnce(t *testing.T) {
 			}
 			w.submit("s", 3, "")
 			w.store.Decide = func(dispatch.Changes) storetest.Verdict { return decide() }
-			w.metrics.Decide = func([]coordinator.Batch) storetest.Verdict { return decide() }
+			w.metrics.Decide = func([]curves.Batch) storetest.Verdict { return decide() }
 			w.logs.Decide = func(sweeps.AttemptRef, string) storetest.Verdict { return decide() }
 			f := &faithful{w: w}
 			for range 2000 {

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"swath/coordinator"
 	"swath/coordinator/dispatch"
+	"swath/coordinator/files"
 	"swath/coordinator/storetest"
 	"swath/sweeps"
 )
@@ -30,7 +30,7 @@ func expireLeases() {
 // wantPostponed checks that an error makes a worker repeat its upload.
 func (w *world) wantPostponed(err error) {
 	w.Helper()
-	if !errors.Is(err, sweeps.ErrUnavailable) || errors.Is(err, coordinator.ErrRefused) {
+	if !errors.Is(err, sweeps.ErrUnavailable) || errors.Is(err, files.ErrRefused) {
 		w.Errorf("the upload returned %v, want it to be postponed", err)
 	}
 }
@@ -44,7 +44,7 @@ func TestUploadsMayOvertakeHelloAfterAnOutage(t *testing.T) {
 			}
 			w.wantPostponed(w.save("a", ref, 5, model, 1))
 			w.leave(ref, "plot.png", 10)
-			if err := w.save("b", ref, 5, model, 1); !errors.Is(err, coordinator.ErrRefused) {
+			if err := w.save("b", ref, 5, model, 1); !errors.Is(err, files.ErrRefused) {
 				w.Errorf("the upload of another worker returned %v, want a refusal", err)
 			}
 			m := w.connect("a", 1, ref)
@@ -91,7 +91,7 @@ func TestUploadsAreRefusedOnceALostAttemptCannotReturn(t *testing.T) {
 				ref := w.startOnlyTrial()
 				expireLeases()
 				decide(w)
-				if err := w.save("a", ref, 5, content("model", 100), 1); !errors.Is(err, coordinator.ErrRefused) {
+				if err := w.save("a", ref, 5, content("model", 100), 1); !errors.Is(err, files.ErrRefused) {
 					w.Errorf("the upload returned %v, want a refusal", err)
 				}
 				w.leave(ref, "plot.png", 10)

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/coordinator/storetest"
 	"swath/sweeps"
@@ -59,7 +60,7 @@ func TestImportThatFails(t *testing.T) {
 		}
 		w.store.Decide = nil
 		w.wantGone("a")
-		w.metrics.Decide = func([]coordinator.Batch) storetest.Verdict { return storetest.FailBefore }
+		w.metrics.Decide = func([]curves.Batch) storetest.Verdict { return storetest.FailBefore }
 		if _, err := w.Import(t.Context(), elsewhere("a")); err == nil {
 			t.Fatal("it was recorded without its points")
 		}

@@ -3,6 +3,7 @@ package coordinator
 import (
 	"slices"
 
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
 )
@@ -57,7 +58,7 @@ func (e *earlyStopper) mayHaveCaughtUp(ref sweeps.AttemptRef, before, now int) b
 }
 
 // resumeCurve prepares the pruner for all recorded values of a batch's attempt, unless an earlier attempt came further.
-func (e *earlyStopper) resumeCurve(t *sweeps.Trial, b Batch, values int) {
+func (e *earlyStopper) resumeCurve(t *sweeps.Trial, b curves.Batch, values int) {
 	old := e.curves[t.Index]
 	curve := &judgedCurve{attempt: b.Ref.Attempt, decided: t.Pruning}
 	switch {

@@ -36,7 +36,7 @@ func (w *world) restartWith(change func(*coordinator.Config)) {
 	synctest.Wait()
 }
 
-// readLines is a small [coordinator.ReadOutput]. The step is the line's number, and a rule without a pattern matches NAME=VALUE.
+// readLines is a small [curves.ReadOutput]. The step is the line's number, and a rule without a pattern matches NAME=VALUE.
 // A value in seconds is converted if the rule asks for milliseconds. A name on a line with task= is ambiguous.
 func readLines(rules []sweeps.MetricRule, stdout, _ io.Reader) (points []sweeps.Point, forms map[string]sweeps.PrintedForm, doubts map[string]sweeps.Hint, err error) {
 	text, err := io.ReadAll(stdout)

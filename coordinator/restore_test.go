@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"swath/coordinator"
+	"swath/coordinator/files"
 	"swath/coordinator/storetest"
 	"swath/internal/sharedstore"
 	"swath/sweeps"
@@ -62,7 +63,7 @@ func (w *world) backUpRunningSweep(diskFull *string) *savedSweep {
 		{TrialKey: at("s", 1, 1).TrialKey, Attempt: 1, State: sweeps.TrialRunning, Checkpoints: []sweeps.Checkpoint{{Digest: storetest.Digest(s.blob)}}},
 	}
 	w.restartWith(func(cfg *coordinator.Config) {
-		cfg.Saved = func(_, _ string) (coordinator.Saved, error) { return s, nil }
+		cfg.Saved = func(_, _ string) (files.Saved, error) { return s, nil }
 		cfg.DiskFull = func() string { return *diskFull }
 		cfg.References = &w.shared
 	})

@@ -11,13 +11,14 @@ import (
 
 	"swath/coordinator"
 	"swath/coordinator/dispatch"
+	"swath/coordinator/files"
 	"swath/coordinator/storetest"
 	"swath/internal/sharedstore"
 	"swath/sweeps"
 )
 
 // beginShare begins to record a checkpoint of worker a that is on shared storage. Its content depends only on the step.
-func (w *world) beginShare(ref sweeps.AttemptRef, step int64) *coordinator.Upload {
+func (w *world) beginShare(ref sweeps.AttemptRef, step int64) *files.Upload {
 	w.Helper()
 	u, err := w.Files.Share("a", ref, sweeps.Checkpoint{Step: step, Digest: storetest.Digest(content(fmt.Sprint(step), 100)), Size: 100}, "nfs")
 	must(w.T, err)
@@ -115,7 +116,7 @@ func TestReleasedWorkerGetsNoTrialWhoseCheckpointNobodyCanServe(t *testing.T) {
 		if why, err := w.Explain(w.Context(), "name-s/0"); !strings.Contains(fmt.Sprint(why), "on shared storage, which some of the workers are too old") {
 			t.Errorf("explained by %q, %v", why, err)
 		}
-		if _, err := w.Files.OpenBlob(saved.Digest); !errors.Is(err, coordinator.ErrUnreachable) || errors.Is(err, sweeps.ErrNotFound) {
+		if _, err := w.Files.OpenBlob(saved.Digest); !errors.Is(err, files.ErrUnreachable) || errors.Is(err, sweeps.ErrNotFound) {
 			t.Errorf("reading the checkpoint: %v", err)
 		}
 		s, err := w.Connect(w.Context(), dispatch.Hello{Worker: sweeps.Worker{ID: "b", Name: "b", Slots: 1, Features: sweeps.Features()}})

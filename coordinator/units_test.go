@@ -12,7 +12,7 @@ import (
 	"swath/sweeps"
 )
 
-// readUnits is a small [coordinator.RecordedUnits] for the output "b=VALUE UNIT", which readLines converts only to milliseconds.
+// readUnits is a small [curves.RecordedUnits] for the output "b=VALUE UNIT", which readLines converts only to milliseconds.
 func readUnits(_ []sweeps.MetricRule, stdout, _ io.Reader, recorded map[string][]float64) (map[string]string, error) {
 	text, err := io.ReadAll(stdout)
 	number, unit, _ := strings.Cut(strings.TrimPrefix(string(text), "b="), " ")

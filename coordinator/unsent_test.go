@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"swath/coordinator"
 	"swath/coordinator/dispatch"
+	"swath/coordinator/files"
 	"swath/coordinator/storetest"
 	"swath/sweeps"
 )
@@ -71,7 +71,7 @@ func TestRetentionAppliesToUnsentModels(t *testing.T) {
 		if why, err := w.Explain(w.Context(), "name-s/3"); err != nil || !strings.Contains(fmt.Sprint(why), "on worker gpu1 (a job's temporary disk)") {
 			t.Errorf("explained by %q, %v", why, err)
 		}
-		if err := w.save("a", worse.Ref, 9, content("worse", 100), math.NaN()); !errors.Is(err, coordinator.ErrRefused) {
+		if err := w.save("a", worse.Ref, 9, content("worse", 100), math.NaN()); !errors.Is(err, files.ErrRefused) {
 			t.Errorf("the upload of a beaten model: %v", err)
 		}
 		must(t, w.save("job", best.Ref, 9, content("best", 100), math.NaN()))
@@ -190,7 +190,7 @@ func TestBestModelsAreEvictedLastAndWithAWarning(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			bubble(t, func(w *world) {
-				w.quota = coordinator.Quota{Total: 150, Default: c.isDefault}
+				w.quota = files.Quota{Total: 150, Default: c.isDefault}
 				w.files.Total, w.files.Free = 10_000, c.free
 				w.restart()
 				m := w.connect("a", 1)

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/cli/app"
-	"swath/coordinator"
 	"swath/coordinator/boltstore"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
 )
@@ -113,7 +113,7 @@ func (opt finishedOptions) record(ctx context.Context, home string) (err error) 
 		if i >= opt.followed {
 			continue
 		}
-		if _, err := stores.Metrics.Append([]coordinator.Batch{{Ref: t.Latest(), Points: points}}); err != nil {
+		if _, err := stores.Metrics.Append([]curves.Batch{{Ref: t.Latest(), Points: points}}); err != nil {
 			return err
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"swath/coordinator/access"
 	"swath/coordinator/api"
 	"swath/coordinator/backup"
+	"swath/coordinator/files"
 	"swath/coordinator/notify"
 	"swath/internal/fileio"
 	"swath/sweeps"
@@ -212,14 +213,14 @@ func (o Options) members(dir string) (ofCalls, ofPages *access.Authority, err er
 
 // checkpointQuota returns the space for checkpoints: the user's setting, or else a tenth of the disk, up to 50 GiB. A
 // twentieth of the disk, up to 1 GiB, always stays free, so that checkpoints never fill the disk of the store.
-func (o Options) checkpointQuota(files coordinator.BlobStore) coordinator.Quota {
-	_, disk := files.Space()
-	return coordinator.Quota{Total: cmp.Or(o.CheckpointQuota, min(disk/10, 50<<30)), Default: o.CheckpointQuota == 0, Reserve: min(disk/20, 1<<30)}
+func (o Options) checkpointQuota(blobs files.BlobStore) files.Quota {
+	_, disk := blobs.Space()
+	return files.Quota{Total: cmp.Or(o.CheckpointQuota, min(disk/10, 50<<30)), Default: o.CheckpointQuota == 0, Reserve: min(disk/20, 1<<30)}
 }
 
 // artifactQuota returns the space for artifacts: the user's setting, or else a twentieth of the disk, up to 10 GiB.
 // With the setting 0 the coordinator lists artifacts, but their contents stay on the workers.
-func (o Options) artifactQuota(files coordinator.BlobStore) int64 {
+func (o Options) artifactQuota(files files.BlobStore) int64 {
 	if o.ArtifactQuota >= 0 {
 		return cmp.Or(o.ArtifactQuota, -1)
 	}
@@ -228,7 +229,7 @@ func (o Options) artifactQuota(files coordinator.BlobStore) int64 {
 }
 
 // logQuota returns the space for the output of trials: the user's setting, or else a quarter of the disk.
-func (o Options) logQuota(files coordinator.BlobStore) int64 {
+func (o Options) logQuota(files files.BlobStore) int64 {
 	_, disk := files.Space()
 	return cmp.Or(o.LogQuota, disk/4)
 }

@@ -11,6 +11,7 @@ import (
 	"swath/coordinator"
 	"swath/coordinator/backup"
 	"swath/coordinator/boltstore"
+	"swath/coordinator/files"
 	"swath/internal/bytesize"
 	"swath/internal/fileio"
 	"swath/sweeps"
@@ -53,12 +54,12 @@ func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordina
 	cfg.SurveyOutput, cfg.QuoteOutput = exec.SurveyOutput, exec.QuoteOutput
 	cfg.References = s.References
 	cfg.Backup = func(w io.Writer) error { return backup.Write(w, s.Snapshot) }
-	cfg.Saved = func(from, sweep string) (coordinator.Saved, error) { return findSaved(s, cmp.Or(from, backups), sweep) }
+	cfg.Saved = func(from, sweep string) (files.Saved, error) { return findSaved(s, cmp.Or(from, backups), sweep) }
 	return coordinator.New(s.State, s.Metrics, s.Logs, cfg)
 }
 
 // findSaved finds a removed sweep in a backup. In a directory, it takes the latest backup that has the sweep.
-func findSaved(s *stores, from, sweep string) (coordinator.Saved, error) {
+func findSaved(s *stores, from, sweep string) (files.Saved, error) {
 	if from == "" {
 		return nil, fmt.Errorf("%w: this coordinator has no scheduled backups\nhint: specify the backup that contains the sweep", sweeps.ErrInvalid)
 	}

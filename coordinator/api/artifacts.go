@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc"
 
 	"swath/coordinator"
+	"swath/coordinator/files"
 	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/sweeps"
@@ -61,7 +62,7 @@ func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.Upl
 func (s *artifactService) answerOffer(
 	stream grpc.BidiStreamingServer[pb.UploadArtifactsRequest, pb.UploadArtifactsResponse], worker sweeps.WorkerID, a sweeps.Artifact, offer *pb.ArtifactOffer,
 ) (sweeps.Artifact, error) {
-	wanted, err := s.c.Files.Artifacts.Offer(worker, a, coordinator.ArtifactOffer{
+	wanted, err := s.c.Files.Artifacts.Offer(worker, a, files.ArtifactOffer{
 		Path: offer.GetPath(), Modified: offer.GetModified().AsTime(), LinkOnly: offer.GetLinkOnly(),
 	})
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"swath/coordinator"
+	"swath/coordinator/files"
 	"swath/internal/sharedstore"
 	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
@@ -68,17 +69,17 @@ func (s *checkpointService) upload(stream grpc.BidiStreamingServer[pb.UploadChec
 
 // refusal returns the reason of an error that refuses an upload. refused is false for any other error.
 func refusal(err error) (reason string, refused bool) {
-	if !errors.Is(err, coordinator.ErrRefused) {
+	if !errors.Is(err, files.ErrRefused) {
 		return "", false
 	}
-	return strings.TrimPrefix(err.Error(), coordinator.ErrRefused.Error()+": "), true
+	return strings.TrimPrefix(err.Error(), files.ErrRefused.Error()+": "), true
 }
 
 // takeUpload receives the rest of an upload from a stream, from offset on, and makes the file durable.
 func takeUpload[Q interface{ GetData() []byte }](stream interface {
 	Context() context.Context
 	Recv() (Q, error)
-}, u *coordinator.Upload, offset int64,
+}, u *files.Upload, offset int64,
 ) error {
 	for {
 		m, err := stream.Recv()
@@ -97,7 +98,7 @@ func takeUpload[Q interface{ GetData() []byte }](stream interface {
 
 func (s *checkpointService) ReadCheckpoint(r *pb.ReadCheckpointRequest, stream grpc.ServerStreamingServer[pb.ReadCheckpointResponse]) error {
 	err := s.read(r, stream)
-	if errors.Is(err, coordinator.ErrUnreachable) && !r.GetKnowsShared() {
+	if errors.Is(err, files.ErrUnreachable) && !r.GetKnowsShared() {
 		return fmt.Errorf("%w: %s", sweeps.ErrUnavailable, err.Error())
 	}
 	return err
@@ -129,7 +130,7 @@ func (s *checkpointService) ListCheckpoints(_ context.Context, r *pb.ListCheckpo
 	if err != nil {
 		return nil, err
 	}
-	return &pb.ListCheckpointsResponse{Unsent: wire.Each(unsent, wire.UnsentToProto), Checkpoints: wire.Each(list, func(k coordinator.ListedCheckpoint) *pb.ListedCheckpoint {
+	return &pb.ListCheckpointsResponse{Unsent: wire.Each(unsent, wire.UnsentToProto), Checkpoints: wire.Each(list, func(k files.ListedCheckpoint) *pb.ListedCheckpoint {
 		return &pb.ListedCheckpoint{
 			Checkpoint: wire.KeptToProto(k.KeptCheckpoint), TrialId: string(k.Trial), Last: k.Last, Best: k.Best,
 			Shared: wire.SharedCopyToProto(k.Copy), Missing: k.Missing, Unseen: k.Unseen,

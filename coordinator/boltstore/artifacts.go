@@ -23,7 +23,7 @@ import (
 	"swath/sweeps"
 )
 
-// artifactStore is the coordinator.ArtifactStore in plain files. gathered/SWEEP/list has a line of JSON for each
+// artifactStore is the files.ArtifactStore in plain files. gathered/SWEEP/list has a line of JSON for each
 // artifact; of two lines for the same artifact the later counts. The content is in gathered/SWEEP/INDEX/HASH. The
 // file is named by a hash because trainers choose the names of artifacts, and this disk may not accept them. The
 // artifacts directory of a home belongs to the workers.
@@ -68,7 +68,7 @@ func (s *artifactStore) path(trial sweeps.TrialKey, name string) (string, error)
 	return filepath.Join(dir, strconv.FormatInt(trial.Index, 10), hex.EncodeToString(hash[:16])), err
 }
 
-// Put implements coordinator.ArtifactStore.
+// Put implements files.ArtifactStore.
 func (s *artifactStore) Put(a sweeps.Artifact, r io.Reader) error {
 	path, err := s.path(a.Ref.TrialKey, a.Name)
 	if err != nil {
@@ -89,7 +89,7 @@ func (s *artifactStore) Put(a sweeps.Artifact, r io.Reader) error {
 	return s.install(a, path, part, lineOf(a))
 }
 
-// Link implements coordinator.ArtifactStore.
+// Link implements files.ArtifactStore.
 func (s *artifactStore) Link(a sweeps.Artifact, from string, modified time.Time, large bool) (linked bool, err error) {
 	path, err := s.path(a.Ref.TrialKey, a.Name)
 	if err != nil || s.readOnly {
@@ -138,7 +138,7 @@ func statBelow(dir, name string) (fs.FileInfo, error) {
 	return root.Lstat(name)
 }
 
-// Forget implements coordinator.ArtifactStore.
+// Forget implements files.ArtifactStore.
 func (s *artifactStore) Forget(a sweeps.Artifact) error {
 	path, err := s.path(a.Ref.TrialKey, a.Name)
 	if err != nil {
@@ -237,7 +237,7 @@ func (s *artifactStore) note(id sweeps.SweepID, l artifactLine) (err error) {
 	return nil
 }
 
-// List implements coordinator.ArtifactStore.
+// List implements files.ArtifactStore.
 func (s *artifactStore) List(id sweeps.SweepID) ([]sweeps.Artifact, error) { return s.list(id, true) }
 
 // list reads the list of a sweep. withLinks says whether large linked contents count as kept.
@@ -290,7 +290,7 @@ func (s *artifactStore) list(id sweeps.SweepID, withLinks bool) ([]sweeps.Artifa
 	return list, nil
 }
 
-// Open implements coordinator.ArtifactStore.
+// Open implements files.ArtifactStore.
 func (s *artifactStore) Open(trial sweeps.TrialKey, name string) (io.ReadSeekCloser, error) {
 	path, err := s.path(trial, name)
 	if err != nil {
@@ -309,7 +309,7 @@ func (s *artifactStore) Open(trial sweeps.TrialKey, name string) (io.ReadSeekClo
 	return f, nil
 }
 
-// Size implements coordinator.ArtifactStore.
+// Size implements files.ArtifactStore.
 func (s *artifactStore) Size() (int64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -349,7 +349,7 @@ func (s *artifactStore) each(fn func(sweeps.Artifact)) error {
 	return nil
 }
 
-// Copies implements coordinator.ArtifactStore.
+// Copies implements files.ArtifactStore.
 func (s *artifactStore) Copies() (kept []sweeps.Artifact, err error) {
 	err = s.each(func(a sweeps.Artifact) {
 		if a.Kept {
@@ -360,7 +360,7 @@ func (s *artifactStore) Copies() (kept []sweeps.Artifact, err error) {
 	return kept, err
 }
 
-// Evict implements coordinator.ArtifactStore.
+// Evict implements files.ArtifactStore.
 func (s *artifactStore) Evict(a sweeps.Artifact) error {
 	path, err := s.path(a.Ref.TrialKey, a.Name)
 	if err != nil {
@@ -379,7 +379,7 @@ func (s *artifactStore) Evict(a sweeps.Artifact) error {
 	return s.note(a.Ref.Sweep, lineOf(a))
 }
 
-// Remove implements coordinator.ArtifactStore.
+// Remove implements files.ArtifactStore.
 func (s *artifactStore) Remove(id sweeps.SweepID) error {
 	dir, err := s.folder(id)
 	if err != nil {

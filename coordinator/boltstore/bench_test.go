@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
 )
@@ -98,9 +98,9 @@ func BenchmarkAppend(b *testing.B) {
 				}
 				total, first, generation := 0, 0, int64(0)
 				for b.Loop() {
-					batches := make([]coordinator.Batch, attempts)
+					batches := make([]curves.Batch, attempts)
 					for i := range batches {
-						batches[i] = coordinator.Batch{
+						batches[i] = curves.Batch{
 							Ref: sweeps.AttemptRef{
 								TrialKey: sweeps.TrialKey{Sweep: "01hzy3xk5v8m2q", Index: generation*attempts + int64(i)}, Attempt: 1,
 							},

@@ -18,7 +18,7 @@ import (
 	"swath/sweeps"
 )
 
-// blobStore is the coordinator.BlobStore in plain files: checkpoints/DIGEST. The name of a file
+// blobStore is the files.BlobStore in plain files: checkpoints/DIGEST. The name of a file
 // that has not arrived completely ends in partSuffix.
 type blobStore struct {
 	root     string
@@ -37,7 +37,7 @@ func (c *blobStore) path(digest string) (string, error) {
 	return filepath.Join(c.root, digest), nil
 }
 
-// Have implements coordinator.BlobStore.
+// Have implements files.BlobStore.
 func (c *blobStore) Have(digest string) (size int64, complete bool, err error) {
 	path, err := c.path(digest)
 	if err != nil {
@@ -55,7 +55,7 @@ func (c *blobStore) Have(digest string) (size int64, complete bool, err error) {
 	return 0, false, nil
 }
 
-// Append implements coordinator.BlobStore.
+// Append implements files.BlobStore.
 func (c *blobStore) Append(digest string, offset int64, data []byte) (err error) {
 	path, err := c.path(digest)
 	if err != nil {
@@ -93,7 +93,7 @@ func (c *blobStore) Append(digest string, offset int64, data []byte) (err error)
 	return nil
 }
 
-// Complete implements coordinator.BlobStore.
+// Complete implements files.BlobStore.
 func (c *blobStore) Complete(digest string) (err error) {
 	path, err := c.path(digest)
 	if err != nil {
@@ -121,7 +121,7 @@ func (c *blobStore) Complete(digest string) (err error) {
 	return nil
 }
 
-// Read implements coordinator.BlobStore.
+// Read implements files.BlobStore.
 func (c *blobStore) Read(digest string, offset int64, limit int) ([]byte, error) {
 	path, err := c.path(digest)
 	if err != nil {
@@ -146,7 +146,7 @@ func (c *blobStore) Read(digest string, offset int64, limit int) ([]byte, error)
 	return data[:n], nil
 }
 
-// Remove implements coordinator.BlobStore.
+// Remove implements files.BlobStore.
 func (c *blobStore) Remove(digest string) error {
 	path, err := c.path(digest)
 	if err != nil {
@@ -160,7 +160,7 @@ func (c *blobStore) Remove(digest string) error {
 	return nil
 }
 
-// List implements coordinator.BlobStore.
+// List implements files.BlobStore.
 func (c *blobStore) List() (map[string]int64, error) {
 	entries, err := os.ReadDir(c.root)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -187,7 +187,7 @@ func (c *blobStore) List() (map[string]int64, error) {
 	return sizes, nil
 }
 
-// Space implements coordinator.BlobStore.
+// Space implements files.BlobStore.
 func (c *blobStore) Space() (free, total int64) {
 	dir := c.root
 	if _, err := os.Stat(dir); err != nil {

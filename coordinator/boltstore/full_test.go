@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
 )
@@ -92,7 +92,7 @@ func TestFullDisk(t *testing.T) {
 	for i := range points {
 		points[i] = sweeps.Point{Metric: fmt.Sprint(i % 1000), Step: int64(i)}
 	}
-	_, err = s.Metrics.Append([]coordinator.Batch{{Ref: ref, Points: points}})
+	_, err = s.Metrics.Append([]curves.Batch{{Ref: ref, Points: points}})
 	told(t, err, sweeps.ErrStorage, home, "no space left", "free some space")
 	if sum, err := s.Metrics.Summaries(ref); err != nil || len(sum) != 0 {
 		t.Errorf("%d metrics were recorded, error %v", len(sum), err)
@@ -166,7 +166,7 @@ func TestCrashLosesNothingCommitted(t *testing.T) {
 		if err := s.State.Commit(c); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Metrics.Append([]coordinator.Batch{{Ref: ref, First: 100 * n, Points: points}}); err != nil {
+		if _, err := s.Metrics.Append([]curves.Batch{{Ref: ref, First: 100 * n, Points: points}}); err != nil {
 			t.Fatal(err)
 		}
 
@@ -177,7 +177,7 @@ func TestCrashLosesNothingCommitted(t *testing.T) {
 		after := openHome(t, left, quick)
 		verifyCommits(t, after, n+1)
 		// An empty batch tells how many points there are.
-		next, err := after.Metrics.Append([]coordinator.Batch{{Ref: ref}})
+		next, err := after.Metrics.Append([]curves.Batch{{Ref: ref}})
 		if err != nil || next[0] != 100*(n+1) {
 			t.Errorf("%d points, error %v; want %d", next, err, 100*(n+1))
 		}

@@ -20,7 +20,7 @@ type savedLedger struct {
 	Inode uint64 `json:"inode"`
 }
 
-// Ledger implements coordinator.ReferenceStore.
+// Ledger implements files.ReferenceStore.
 func (r *referenceStore) Ledger() sharedstore.Ledger {
 	var saved savedLedger
 	inode, err := fileio.Inode(r.files.root)
@@ -39,7 +39,7 @@ func (r *referenceStore) isCloneOf(saved savedLedger) bool {
 		fileio.ReadJSON(filepath.Join(saved.Dir, ledgerName), &original) == nil && original.Term == saved.Term
 }
 
-// SaveLedger implements coordinator.ReferenceStore.
+// SaveLedger implements files.ReferenceStore.
 func (r *referenceStore) SaveLedger(l sharedstore.Ledger) error {
 	return r.write(filepath.Join(r.files.root, ledgerName), func() ([]byte, error) {
 		dir, err := filepath.Abs(r.files.root)

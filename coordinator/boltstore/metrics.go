@@ -11,7 +11,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/sweeps"
 )
 
@@ -70,7 +70,7 @@ type appending struct {
 var errUnchanged = errors.New("nothing to write")
 
 // Append implements coordinator.MetricStore.
-func (s *metricStore) Append(batches []coordinator.Batch) ([]int64, error) {
+func (s *metricStore) Append(batches []curves.Batch) ([]int64, error) {
 	for _, b := range batches {
 		if b.Ref.Sweep == "" || b.Ref.Index < 0 || b.Ref.Attempt < 0 {
 			return nil, fmt.Errorf("%w: points of %q, which does not name an attempt", sweeps.ErrInvalid, b.Ref)
@@ -105,14 +105,14 @@ func (s *metricStore) Append(batches []coordinator.Batch) ([]int64, error) {
 
 // newPoints finds the new points of the batches, and how many points of each attempt can
 // be acknowledged.
-func newPoints(tx *bbolt.Tx, batches []coordinator.Batch) (next []int64, work map[string]*appending, err error) {
+func newPoints(tx *bbolt.Tx, batches []curves.Batch) (next []int64, work map[string]*appending, err error) {
 	numbers, attempts := tx.Bucket(sweepNumbersBucket), tx.Bucket(attemptsBucket)
 	next = make([]int64, len(batches))
 	work = map[string]*appending{}
 	for i, b := range batches {
 		number := numberOf(numbers, b.Ref.Sweep)
 		if number == 0 {
-			if b.First != 0 && b.First != coordinator.Behind || len(b.Points) == 0 {
+			if b.First != 0 && b.First != curves.Behind || len(b.Points) == 0 {
 				continue // a gap, or an empty batch
 			}
 			if number, err = assignNumber(numbers, b.Ref.Sweep); err != nil {
@@ -131,7 +131,7 @@ func newPoints(tx *bbolt.Tx, batches []coordinator.Batch) (next []int64, work ma
 				}
 			}
 		}
-		if b.First == coordinator.Behind {
+		if b.First == curves.Behind {
 			b.First = a.next
 		}
 		if end := b.First + int64(len(b.Points)); b.First >= 0 && b.First <= a.next && end > a.next {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"swath/coordinator"
+	"swath/coordinator/files"
 	"swath/internal/fileio"
 	"swath/sweeps"
 )
@@ -43,9 +44,9 @@ type Stores struct {
 	Metrics coordinator.MetricStore
 	Logs    coordinator.LogStore
 	// Blobs are files named by the SHA-256 of their content. The coordinator knows which are needed.
-	Blobs      coordinator.BlobStore
-	References coordinator.ReferenceStore
-	Artifacts  coordinator.ArtifactStore
+	Blobs      files.BlobStore
+	References files.ReferenceStore
+	Artifacts  files.ArtifactStore
 	// Identity is the unique name of the home. It is empty if an earlier version made the
 	// home and it is opened read-only.
 	Identity string

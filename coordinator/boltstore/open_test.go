@@ -13,7 +13,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
 )
@@ -71,8 +71,8 @@ func seed(t *testing.T, dir string) {
 	if err := s.State.Commit(seedChanges()); err != nil {
 		t.Fatal(err)
 	}
-	batch := coordinator.Batch{Ref: sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s1"}, Attempt: 1}, Points: []sweeps.Point{{Metric: "loss"}}}
-	if _, err := s.Metrics.Append([]coordinator.Batch{batch}); err != nil {
+	batch := curves.Batch{Ref: sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s1"}, Attempt: 1}, Points: []sweeps.Point{{Metric: "loss"}}}
+	if _, err := s.Metrics.Append([]curves.Batch{batch}); err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(s.Check(), s.Close()); err != nil {

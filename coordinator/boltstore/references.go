@@ -19,14 +19,14 @@ import (
 // include these files, so a restored home finds the checkpoints that still exist.
 const referenceDir = "checkpoints/shared"
 
-// referenceStore is the coordinator.ReferenceStore in plain files.
+// referenceStore is the files.ReferenceStore in plain files.
 type referenceStore struct{ files blobStore }
 
 func newReferenceStore(home string, readOnly bool) *referenceStore {
 	return &referenceStore{blobStore{root: filepath.Join(home, filepath.FromSlash(referenceDir)), readOnly: readOnly}}
 }
 
-// Put implements coordinator.ReferenceStore.
+// Put implements files.ReferenceStore.
 func (r *referenceStore) Put(c sharedstore.Copy) error {
 	path, err := r.files.path(c.Digest)
 	if err != nil {
@@ -57,7 +57,7 @@ func (r *referenceStore) write(path string, content func() ([]byte, error)) (err
 	return nil
 }
 
-// Get implements coordinator.ReferenceStore.
+// Get implements files.ReferenceStore.
 func (r *referenceStore) Get(digest string) (c sharedstore.Copy, found bool, err error) {
 	path, err := r.files.path(digest)
 	if err != nil {
@@ -72,7 +72,7 @@ func (r *referenceStore) Get(digest string) (c sharedstore.Copy, found bool, err
 	return c, true, nil
 }
 
-// Remove implements coordinator.ReferenceStore.
+// Remove implements files.ReferenceStore.
 func (r *referenceStore) Remove(digest string) error {
 	if err := r.files.Remove(digest); err != nil {
 		return err
@@ -83,7 +83,7 @@ func (r *referenceStore) Remove(digest string) error {
 	return nil
 }
 
-// List implements coordinator.ReferenceStore.
+// List implements files.ReferenceStore.
 func (r *referenceStore) List() (map[string]sharedstore.Copy, error) {
 	digests, err := r.files.List()
 	all := map[string]sharedstore.Copy{}
@@ -95,7 +95,7 @@ func (r *referenceStore) List() (map[string]sharedstore.Copy, error) {
 	return all, err
 }
 
-// Used implements coordinator.ReferenceStore.
+// Used implements files.ReferenceStore.
 func (r *referenceStore) Used() bool {
 	_, err := os.Stat(r.files.root)
 	return !errors.Is(err, fs.ErrNotExist)

@@ -21,7 +21,7 @@ import (
 	"swath/sweeps"
 )
 
-// saved is the coordinator.Saved in an archive that Snapshot filled. Its databases are read from copies in the home.
+// saved is the files.Saved in an archive that Snapshot filled. Its databases are read from copies in the home.
 type saved struct {
 	home           *Stores
 	archive        io.ReadSeekCloser
@@ -121,13 +121,13 @@ func (v *saved) open(l layout) (*file, error) {
 	return openFile(dir, l, Options{NoSync: true, LockTimeout: defaultLockTimeout})
 }
 
-// Sweep implements coordinator.Saved.
+// Sweep implements files.Saved.
 func (v *saved) Sweep() *sweeps.Sweep { return v.sweep }
 
-// At implements coordinator.Saved.
+// At implements files.Saved.
 func (v *saved) At() time.Time { return v.files[stateLayout.name].modified }
 
-// Close implements coordinator.Saved.
+// Close implements files.Saved.
 func (v *saved) Close() {
 	for _, f := range []*file{v.state, v.metrics} {
 		if f != nil {
@@ -138,7 +138,7 @@ func (v *saved) Close() {
 	_ = os.RemoveAll(filepath.Join(filepath.Dir(v.home.files[0].path), copiesFolder)) // the next sweep that comes back tries again
 }
 
-// Copy implements coordinator.Saved. The sweep counts as removed until it has a record: if this process dies before, the next one frees
+// Copy implements files.Saved. The sweep counts as removed until it has a record: if this process dies before, the next one frees
 // the space.
 func (v *saved) Copy(change func(*sweeps.Trial)) (err error) {
 	id, state, home := v.sweep.ID, v.home.State.(*stateStore), filepath.Dir(v.home.files[0].path)
@@ -333,7 +333,7 @@ func copyRows(from *file, update func(func(*bbolt.Tx) error) error, bucket, old,
 	return nil
 }
 
-// Blob implements coordinator.Saved.
+// Blob implements files.Saved.
 func (v *saved) Blob(digest string) (size int64, err error) {
 	blobs := v.home.Blobs.(*blobStore)
 	path, err := blobs.path(digest)
@@ -350,7 +350,7 @@ func (v *saved) Blob(digest string) (size int64, err error) {
 	return e.size, blobs.Complete(digest)
 }
 
-// Reference implements coordinator.Saved.
+// Reference implements files.Saved.
 func (v *saved) Reference(digest string) (at sharedstore.Copy, err error) {
 	name := referenceDir + "/" + digest
 	if _, has := v.files[name]; !has {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"swath/coordinator"
+	"swath/coordinator/files"
 	"swath/coordinator/storetest"
 	"swath/internal/testutil"
 )
@@ -78,13 +79,13 @@ func TestFaultyState(t *testing.T) {
 }
 
 func TestCheckpoints(t *testing.T) {
-	storetest.TestBlobStore(t, func(_ *testing.T, dir string) coordinator.BlobStore {
+	storetest.TestBlobStore(t, func(_ *testing.T, dir string) files.BlobStore {
 		return &blobStore{root: filepath.Join(dir, "checkpoints")}
 	})
 }
 
 func TestArtifacts(t *testing.T) {
-	storetest.TestArtifactStore(t, func(_ *testing.T, dir string) coordinator.ArtifactStore {
+	storetest.TestArtifactStore(t, func(_ *testing.T, dir string) files.ArtifactStore {
 		return &artifactStore{root: filepath.Join(dir, artifactFolder)}
 	})
 }

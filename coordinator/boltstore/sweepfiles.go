@@ -47,7 +47,7 @@ func (s *stateStore) SweepFiles() (list []sweeps.SweepFiles, err error) {
 	return list, err
 }
 
-// BestEpochs implements coordinator.Saved.
+// BestEpochs implements files.Saved.
 func (v *saved) BestEpochs() ([]sweeps.KeptCheckpoint, error) {
 	list, err := (&stateStore{f: v.state}).SweepFiles()
 	if err != nil {

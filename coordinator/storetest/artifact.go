@@ -9,12 +9,12 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"swath/coordinator"
+	"swath/coordinator/files"
 	"swath/sweeps"
 )
 
-// TestArtifactStore verifies the contract of coordinator.ArtifactStore. open works as for [TestLogStore].
-func TestArtifactStore(t *testing.T, open func(t *testing.T, home string) coordinator.ArtifactStore) {
+// TestArtifactStore verifies the contract of files.ArtifactStore. open works as for [TestLogStore].
+func TestArtifactStore(t *testing.T, open func(t *testing.T, home string) files.ArtifactStore) {
 	home := t.TempDir()
 	s := open(t, home)
 	second := 0

@@ -10,12 +10,12 @@ import (
 	"sync"
 	"testing"
 
-	"swath/coordinator"
+	"swath/coordinator/files"
 	"swath/sweeps"
 )
 
-// TestBlobStore verifies the contract of coordinator.BlobStore. open works as for [TestLogStore].
-func TestBlobStore(t *testing.T, open func(t *testing.T, home string) coordinator.BlobStore) {
+// TestBlobStore verifies the contract of files.BlobStore. open works as for [TestLogStore].
+func TestBlobStore(t *testing.T, open func(t *testing.T, home string) files.BlobStore) {
 	home := t.TempDir()
 	s := open(t, home)
 	content := bytes.Repeat([]byte("0123456789"), 1000)
@@ -85,7 +85,7 @@ func Digest(content []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// MemBlobs is a coordinator.BlobStore in memory. The zero value is empty.
+// MemBlobs is a files.BlobStore in memory. The zero value is empty.
 type MemBlobs struct {
 	// Free and Total are what Space returns.
 	Free, Total int64
@@ -95,9 +95,9 @@ type MemBlobs struct {
 	parts map[string][]byte
 }
 
-var _ coordinator.BlobStore = (*MemBlobs)(nil)
+var _ files.BlobStore = (*MemBlobs)(nil)
 
-// Have implements coordinator.BlobStore.
+// Have implements files.BlobStore.
 func (m *MemBlobs) Have(digest string) (int64, bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -107,7 +107,7 @@ func (m *MemBlobs) Have(digest string) (int64, bool, error) {
 	return int64(len(m.parts[digest])), false, nil
 }
 
-// Append implements coordinator.BlobStore.
+// Append implements files.BlobStore.
 func (m *MemBlobs) Append(digest string, offset int64, data []byte) error {
 	if b, err := hex.DecodeString(digest); err != nil || len(b) != sha256.Size {
 		return fmt.Errorf("%w: digest %q", sweeps.ErrInvalid, digest)
@@ -124,7 +124,7 @@ func (m *MemBlobs) Append(digest string, offset int64, data []byte) error {
 	return nil
 }
 
-// Complete implements coordinator.BlobStore.
+// Complete implements files.BlobStore.
 func (m *MemBlobs) Complete(digest string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -140,7 +140,7 @@ func (m *MemBlobs) Complete(digest string) error {
 	return nil
 }
 
-// Read implements coordinator.BlobStore.
+// Read implements files.BlobStore.
 func (m *MemBlobs) Read(digest string, offset int64, limit int) ([]byte, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -152,7 +152,7 @@ func (m *MemBlobs) Read(digest string, offset int64, limit int) ([]byte, error) 
 	return slices.Clone(f[:min(limit, len(f))]), nil
 }
 
-// Remove implements coordinator.BlobStore.
+// Remove implements files.BlobStore.
 func (m *MemBlobs) Remove(digest string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -161,7 +161,7 @@ func (m *MemBlobs) Remove(digest string) error {
 	return nil
 }
 
-// List implements coordinator.BlobStore.
+// List implements files.BlobStore.
 func (m *MemBlobs) List() (map[string]int64, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -172,5 +172,5 @@ func (m *MemBlobs) List() (map[string]int64, error) {
 	return sizes, nil
 }
 
-// Space implements coordinator.BlobStore.
+// Space implements files.BlobStore.
 func (m *MemBlobs) Space() (free, total int64) { return m.Free, m.Total }

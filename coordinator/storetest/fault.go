@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
 )
@@ -72,11 +73,11 @@ func (f *Fault) Commit(c dispatch.Changes) error {
 type FaultMetrics struct {
 	coordinator.MetricStore
 	// Decide is as in Fault.
-	Decide func([]coordinator.Batch) Verdict
+	Decide func([]curves.Batch) Verdict
 }
 
 // Append implements coordinator.MetricStore.
-func (f *FaultMetrics) Append(batches []coordinator.Batch) (next []int64, err error) {
+func (f *FaultMetrics) Append(batches []curves.Batch) (next []int64, err error) {
 	verdict := Pass
 	if f.Decide != nil {
 		verdict = f.Decide(batches)

@@ -9,18 +9,18 @@ import (
 	"sync"
 	"time"
 
-	"swath/coordinator"
+	"swath/coordinator/files"
 	"swath/sweeps"
 )
 
-// MemArtifacts is a coordinator.ArtifactStore in memory. The zero value is empty.
+// MemArtifacts is a files.ArtifactStore in memory. The zero value is empty.
 type MemArtifacts struct {
 	mu    sync.Mutex
 	order int
 	files map[memArtifact]*memContent
 }
 
-var _ coordinator.ArtifactStore = (*MemArtifacts)(nil)
+var _ files.ArtifactStore = (*MemArtifacts)(nil)
 
 type memArtifact struct {
 	trial sweeps.TrialKey
@@ -33,7 +33,7 @@ type memContent struct {
 	data  []byte
 }
 
-// Put implements coordinator.ArtifactStore.
+// Put implements files.ArtifactStore.
 func (m *MemArtifacts) Put(a sweeps.Artifact, r io.Reader) error {
 	c := &memContent{Artifact: a}
 	if c.Kept = r != nil; c.Kept {
@@ -54,7 +54,7 @@ func (m *MemArtifacts) Put(a sweeps.Artifact, r io.Reader) error {
 	return nil
 }
 
-// List implements coordinator.ArtifactStore.
+// List implements files.ArtifactStore.
 func (m *MemArtifacts) List(id sweeps.SweepID) (list []sweeps.Artifact, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -71,7 +71,7 @@ type memFile struct{ *bytes.Reader }
 
 func (memFile) Close() error { return nil }
 
-// Open implements coordinator.ArtifactStore.
+// Open implements files.ArtifactStore.
 func (m *MemArtifacts) Open(trial sweeps.TrialKey, name string) (io.ReadSeekCloser, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -82,7 +82,7 @@ func (m *MemArtifacts) Open(trial sweeps.TrialKey, name string) (io.ReadSeekClos
 	return memFile{bytes.NewReader(c.data)}, nil
 }
 
-// Size implements coordinator.ArtifactStore.
+// Size implements files.ArtifactStore.
 func (m *MemArtifacts) Size() (size int64, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -92,10 +92,10 @@ func (m *MemArtifacts) Size() (size int64, err error) {
 	return size, nil
 }
 
-// Link implements coordinator.ArtifactStore. No file is in a store in memory.
+// Link implements files.ArtifactStore. No file is in a store in memory.
 func (*MemArtifacts) Link(sweeps.Artifact, string, time.Time, bool) (bool, error) { return false, nil }
 
-// Forget implements coordinator.ArtifactStore.
+// Forget implements files.ArtifactStore.
 func (m *MemArtifacts) Forget(a sweeps.Artifact) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -103,7 +103,7 @@ func (m *MemArtifacts) Forget(a sweeps.Artifact) error {
 	return nil
 }
 
-// Copies implements coordinator.ArtifactStore.
+// Copies implements files.ArtifactStore.
 func (m *MemArtifacts) Copies() (list []sweeps.Artifact, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -115,7 +115,7 @@ func (m *MemArtifacts) Copies() (list []sweeps.Artifact, err error) {
 	return list, nil
 }
 
-// Evict implements coordinator.ArtifactStore.
+// Evict implements files.ArtifactStore.
 func (m *MemArtifacts) Evict(a sweeps.Artifact) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -125,7 +125,7 @@ func (m *MemArtifacts) Evict(a sweeps.Artifact) error {
 	return nil
 }
 
-// Remove implements coordinator.ArtifactStore.
+// Remove implements files.ArtifactStore.
 func (m *MemArtifacts) Remove(id sweeps.SweepID) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/sweeps"
 )
 
@@ -21,7 +22,7 @@ type MemMetrics struct {
 var _ coordinator.MetricStore = (*MemMetrics)(nil)
 
 // Append implements coordinator.MetricStore.
-func (m *MemMetrics) Append(batches []coordinator.Batch) ([]int64, error) {
+func (m *MemMetrics) Append(batches []curves.Batch) ([]int64, error) {
 	for _, b := range batches {
 		if b.Ref.Sweep == "" || b.Ref.Index < 0 || b.Ref.Attempt < 0 {
 			return nil, fmt.Errorf("%w: points of %q, which does not name an attempt", sweeps.ErrInvalid, b.Ref)
@@ -35,7 +36,7 @@ func (m *MemMetrics) Append(batches []coordinator.Batch) ([]int64, error) {
 	next := make([]int64, len(batches))
 	for i, b := range batches {
 		have := int64(len(m.points[b.Ref]))
-		if b.First == coordinator.Behind {
+		if b.First == curves.Behind {
 			b.First = have
 		}
 		if b.First >= 0 && b.First <= have && b.First+int64(len(b.Points)) > have {

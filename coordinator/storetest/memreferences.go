@@ -7,34 +7,34 @@ import (
 	"swath/internal/sharedstore"
 )
 
-// MemReferences is a coordinator.ReferenceStore in memory. The zero value is ready for use.
+// MemReferences is a files.ReferenceStore in memory. The zero value is ready for use.
 type MemReferences struct {
 	copies sync.Map
 	ledger atomic.Pointer[sharedstore.Ledger]
 	used   atomic.Bool
 }
 
-// Put implements coordinator.ReferenceStore.
+// Put implements files.ReferenceStore.
 func (m *MemReferences) Put(c sharedstore.Copy) error {
 	m.used.Store(true)
 	m.copies.Store(c.Digest, c)
 	return nil
 }
 
-// Get implements coordinator.ReferenceStore.
+// Get implements files.ReferenceStore.
 func (m *MemReferences) Get(digest string) (c sharedstore.Copy, found bool, err error) {
 	v, _ := m.copies.Load(digest)
 	c, found = v.(sharedstore.Copy)
 	return c, found, nil
 }
 
-// Remove implements coordinator.ReferenceStore.
+// Remove implements files.ReferenceStore.
 func (m *MemReferences) Remove(digest string) error {
 	m.copies.Delete(digest)
 	return nil
 }
 
-// List implements coordinator.ReferenceStore.
+// List implements files.ReferenceStore.
 func (m *MemReferences) List() (map[string]sharedstore.Copy, error) {
 	all := map[string]sharedstore.Copy{}
 	for _, v := range m.copies.Range {
@@ -45,7 +45,7 @@ func (m *MemReferences) List() (map[string]sharedstore.Copy, error) {
 	return all, nil
 }
 
-// Ledger implements coordinator.ReferenceStore.
+// Ledger implements files.ReferenceStore.
 func (m *MemReferences) Ledger() sharedstore.Ledger {
 	if l := m.ledger.Load(); l != nil {
 		return *l
@@ -53,12 +53,12 @@ func (m *MemReferences) Ledger() sharedstore.Ledger {
 	return sharedstore.Ledger{}
 }
 
-// SaveLedger implements coordinator.ReferenceStore.
+// SaveLedger implements files.ReferenceStore.
 func (m *MemReferences) SaveLedger(l sharedstore.Ledger) error {
 	m.used.Store(true)
 	m.ledger.Store(&l)
 	return nil
 }
 
-// Used implements coordinator.ReferenceStore.
+// Used implements files.ReferenceStore.
 func (m *MemReferences) Used() bool { return m.used.Load() }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/sweeps"
 )
 
@@ -68,7 +69,7 @@ func series(metric string, from, n int) []sweeps.Point {
 
 func appendPoints(t *testing.T, s coordinator.MetricStore, want int64, r sweeps.AttemptRef, first int64, points []sweeps.Point) {
 	t.Helper()
-	next, err := s.Append([]coordinator.Batch{{Ref: r, First: first, Points: points}})
+	next, err := s.Append([]curves.Batch{{Ref: r, First: first, Points: points}})
 	if err != nil {
 		t.Fatalf("append %d points of %s at %d: %v", len(points), r, first, err)
 	}
@@ -247,16 +248,16 @@ func testGaps(t *testing.T, s coordinator.MetricStore) {
 
 func testBehind(t *testing.T, s coordinator.MetricStore) {
 	points := series("loss", 0, 10)
-	appendPoints(t, s, 2, attemptOne, coordinator.Behind, points[:2])
+	appendPoints(t, s, 2, attemptOne, curves.Behind, points[:2])
 	appendPoints(t, s, 5, attemptOne, 0, points[:5])
-	appendPoints(t, s, 10, attemptOne, coordinator.Behind, points[5:])
+	appendPoints(t, s, 10, attemptOne, curves.Behind, points[5:])
 	verifyAttempt(t, s, attemptOne, points)
 }
 
 func testBatches(t *testing.T, s coordinator.MetricStore) {
 	a, b := ref("s1", 3, 1), ref("s2", 3, 1)
 	points := series("loss", 0, 10)
-	next, err := s.Append([]coordinator.Batch{
+	next, err := s.Append([]curves.Batch{
 		{Ref: a, First: 0, Points: points[:3]},
 		{Ref: b, First: 1, Points: points[1:]}, // a gap
 		{Ref: a, First: 3, Points: points[3:5]},
@@ -380,7 +381,7 @@ func testConcurrentAppends(t *testing.T, s coordinator.MetricStore) {
 		r := ref("s1", int64(w/2), 1) // two writers send the same points
 		wg.Go(func() {
 			for first := 0; first < total; first += size {
-				next, err := s.Append([]coordinator.Batch{{Ref: r, First: int64(first), Points: points[first : first+size]}})
+				next, err := s.Append([]curves.Batch{{Ref: r, First: int64(first), Points: points[first : first+size]}})
 				if err != nil || next[0] < int64(first+size) {
 					t.Errorf("append at %d: %v, %v", first, next, err)
 					return

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
 )
@@ -97,13 +98,13 @@ func testRemoved(t *testing.T, s coordinator.Store) {
 }
 
 func testRemovedPoints(t *testing.T, s coordinator.MetricStore) {
-	var batches []coordinator.Batch
+	var batches []curves.Batch
 	for i := range int64(1200) { // a thousand attempts of three series: more than one commit deletes
-		batches = append(batches, coordinator.Batch{Ref: ref("a", i, 1), Points: []sweeps.Point{
+		batches = append(batches, curves.Batch{Ref: ref("a", i, 1), Points: []sweeps.Point{
 			{Metric: "x", Step: 1, Value: 1, Time: epoch}, {Metric: "y", Step: 1, Value: 1, Time: epoch}, {Metric: "z", Step: 1, Value: 1, Time: epoch},
 		}})
 	}
-	batches = append(batches, coordinator.Batch{Ref: ref("b", 0, 1), Points: []sweeps.Point{{Metric: "x", Step: 1, Value: 7, Time: epoch}}})
+	batches = append(batches, curves.Batch{Ref: ref("b", 0, 1), Points: []sweeps.Point{{Metric: "x", Step: 1, Value: 7, Time: epoch}}})
 	if _, err := s.Append(batches); err != nil {
 		t.Fatal(err)
 	}

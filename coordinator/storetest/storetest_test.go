@@ -5,7 +5,9 @@ import (
 	"testing"
 
 	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
+	"swath/coordinator/files"
 	"swath/coordinator/storetest"
 	"swath/internal/testutil"
 	"swath/sweeps"
@@ -51,7 +53,7 @@ func TestFaultsThatPassAreStores(t *testing.T) {
 
 func TestFaultMetricsAndLogs(t *testing.T) {
 	verdict := storetest.Pass
-	points := &storetest.FaultMetrics{MetricStore: &storetest.MemMetrics{}, Decide: func([]coordinator.Batch) storetest.Verdict { return verdict }}
+	points := &storetest.FaultMetrics{MetricStore: &storetest.MemMetrics{}, Decide: func([]curves.Batch) storetest.Verdict { return verdict }}
 	logs := &storetest.FaultLogs{LogStore: &storetest.MemLogs{}, Decide: func(sweeps.AttemptRef, string) storetest.Verdict { return verdict }}
 	for i, test := range []struct {
 		verdict storetest.Verdict
@@ -66,7 +68,7 @@ func TestFaultMetricsAndLogs(t *testing.T) {
 		ref := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s", Index: int64(i)}, Attempt: 1}
 		verdict = test.verdict
 		fails := verdict != storetest.Pass
-		if _, err := points.Append([]coordinator.Batch{{Ref: ref, Points: []sweeps.Point{{Metric: "x"}}}}); errors.Is(err, sweeps.ErrStorage) != fails {
+		if _, err := points.Append([]curves.Batch{{Ref: ref, Points: []sweeps.Point{{Metric: "x"}}}}); errors.Is(err, sweeps.ErrStorage) != fails {
 			t.Errorf("verdict %d: points: %v", verdict, err)
 		}
 		if m, err := points.Summaries(ref); err != nil || m["x"].Count != test.points {
@@ -114,9 +116,9 @@ func TestFault(t *testing.T) {
 }
 
 func TestMemBlobs(t *testing.T) {
-	storetest.TestBlobStore(t, byHome(func() coordinator.BlobStore { return &storetest.MemBlobs{} }))
+	storetest.TestBlobStore(t, byHome(func() files.BlobStore { return &storetest.MemBlobs{} }))
 }
 
 func TestMemArtifacts(t *testing.T) {
-	storetest.TestArtifactStore(t, byHome(func() coordinator.ArtifactStore { return &storetest.MemArtifacts{} }))
+	storetest.TestArtifactStore(t, byHome(func() files.ArtifactStore { return &storetest.MemArtifacts{} }))
 }

@@ -18,6 +18,7 @@ import (
 
 	"swath/coordinator"
 	"swath/coordinator/access"
+	"swath/coordinator/files"
 	"swath/internal/panics"
 	"swath/sweeps"
 )
@@ -247,7 +248,7 @@ var classes = []struct {
 }
 
 func statusOf(err error) int {
-	if errors.Is(err, coordinator.ErrUnreachable) { // a storage error, but no disk is full
+	if errors.Is(err, files.ErrUnreachable) { // a storage error, but no disk is full
 		return http.StatusServiceUnavailable
 	}
 	for _, c := range classes {

@@ -96,7 +96,7 @@ func (h *heldResponse) release(n int) error {
 	return err
 }
 
-// blobReader is an [io.ReaderAt] for the function that [coordinator.Files.OpenBlob] returns.
+// blobReader is an [io.ReaderAt] for the function that [files.Files.OpenBlob] returns.
 type blobReader func(offset int64, limit int) ([]byte, error)
 
 func (read blobReader) ReadAt(p []byte, offset int64) (n int, err error) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"swath/coordinator"
+	"swath/coordinator/files"
 )
 
 func TestDownloadOfADamagedCheckpointNeverCompletes(t *testing.T) {
@@ -40,7 +40,7 @@ func TestDownloadOfADamagedCheckpointNeverCompletes(t *testing.T) {
 		}
 		server.Close()
 	}
-	if got := statusOf(coordinator.ErrUnreachable); got != http.StatusServiceUnavailable {
+	if got := statusOf(files.ErrUnreachable); got != http.StatusServiceUnavailable {
 		t.Errorf("an unreadable shared directory gives status %d", got)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"swath/coordinator"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/coordinator/storetest"
 	"swath/coordinator/web"
@@ -96,7 +97,7 @@ func sixTrials(t *testing.T) *coordinator.Coordinator {
 		machine := trial.Latest()
 		machine.Sweep += "/" + sweeps.UsagePrefix
 		used := []sweeps.Point{{Metric: sweeps.UsageCPU, Value: 1.5}, {Metric: sweeps.UsageNetwork}, {Metric: sweeps.UsageGPUs, Value: 1}}
-		if _, err := metrics.Append([]coordinator.Batch{{Ref: trial.Latest(), Points: points}, {Ref: machine, Points: used}}); err != nil {
+		if _, err := metrics.Append([]curves.Batch{{Ref: trial.Latest(), Points: points}, {Ref: machine, Points: used}}); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := logs.Append(trial.Latest(), "stdout", 0, []byte("hello\n")); err != nil {
