@@ -31,8 +31,9 @@ type Curve struct {
 	Points []protocol.Point
 	Source Source
 	// Startup says that the metric was printed once, and before any metric with a rule on its stream, so that it may be a setting.
-	// BeforeCurve adds that the first rule's metric has a curve there, so that training had not begun.
-	Startup, BeforeCurve bool
+	Startup bool
+	// ValuesAfter is how many values of the first rule's metric follow such a metric there. If they are a curve, training had not begun.
+	ValuesAfter int
 	// Renamed says that another curve has the same values, under a name that says that they are of the test data.
 	Renamed bool
 	// Final says that its only point is the value after another metric's curve.
@@ -64,7 +65,7 @@ func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units ma
 			return nil, err
 		}
 		for i := known; i < len(s.curves); i++ {
-			s.curves[i].BeforeCurve = len(places)-placed > 1
+			s.curves[i].ValuesAfter = len(places) - placed
 		}
 		if epochs = max(epochs, s.scanner.state.Epochs); stream == OnStdout {
 			onStdout = len(places)
@@ -75,7 +76,9 @@ func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units ma
 		c.Epochs = epochs
 		c.Source, c.Startup = *s.choice.source(c.Metric), c.Startup && len(c.Points) == 1
 		_, hasTestName := s.places[testPrefix+c.Metric]
-		c.BeforeCurve = c.BeforeCurve && c.Startup
+		if !c.Startup {
+			c.ValuesAfter = 0
+		}
 		c.Renamed = hasTestName && !s.printed[testPrefix+c.Metric] && c.Source.Kind == Test && !s.hasRule(c.Metric)
 		if len(rules) > 0 && c.Metric == rules[0].Name {
 			replaced := len(places) - len(c.Points)

@@ -205,6 +205,18 @@ func withoutPhrases(found []Value) []Value {
 	return slices.DeleteFunc(found, func(v Value) bool { return v.named && slices.Contains(alone, v.Metric) })
 }
 
+// withoutSpacedThousands joins the groups of digits in the number that a text begins with.
+func withoutSpacedThousands(text string) string {
+	if strings.IndexByte(text[:min(len(text), 4)], ' ') <= 0 {
+		return text
+	}
+	grouped := spacedThousands.FindString(text)
+	if grouped == "" {
+		return text
+	}
+	return strings.ReplaceAll(grouped[:len(grouped)-2], " ", "") + text[len(grouped)-2:]
+}
+
 // add adds a value if the text begins with its number, unless a longer name has claimed the number. The text is the rest of
 // the line, or a cell of a table.
 func (s *Scanner) add(v Value, text string) {
@@ -213,11 +225,7 @@ func (s *Scanner) add(v Value, text string) {
 			return
 		}
 	}
-	if strings.IndexByte(text[:min(len(text), 4)], ' ') > 0 {
-		if grouped := spacedThousands.FindString(text); grouped != "" {
-			text = strings.ReplaceAll(grouped[:len(grouped)-2], " ", "") + text[len(grouped)-2:]
-		}
-	}
+	text = withoutSpacedThousands(text)
 	number, end, r := readValue(text, &s.state.Marks)
 	if r == noNumber && v.Label == best && strings.HasPrefix(text, "-") { // a solver has found no solution, only bounds
 		number, r = math.NaN(), whole

@@ -113,6 +113,33 @@ func Amount(text string) (number float64, end int) {
 	return number, end
 }
 
+// HasValue reports whether a line has a value, in any form in which numbers are read. The value is given in a unit, which may be empty.
+func HasValue(line string, value float64, unit string) bool {
+	// A dash before a number may be its sign or a separator.
+	equals := func(number float64) bool { return math.Abs(number-math.Abs(value)) <= 1e-12*number }
+	for i := range len(line) {
+		isInside := i > 0 && (isDigit(line[i-1]) || line[i-1] == '.')
+		if isInside || (!isDigit(line[i]) && line[i] != '.') {
+			continue
+		}
+		text := withoutSpacedThousands(line[i:])
+		if number, n := protocol.ScanNumber(text); n > 0 && equals(number) {
+			return true
+		}
+		for _, mark := range []decimalMark{'.', ','} {
+			number, end, r := readValue(text, &mark)
+			if r != whole {
+				continue
+			}
+			scaled, printedUnit := measured(number, text, end)
+			if equals(number) || equals(scaled) || equals(inUnit(scaled, printedUnit, cmp.Or(unit, printedUnit))) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // isTime reports whether a word is a unit of time.
 func isTime(word string) bool {
 	_, of := factor(word)

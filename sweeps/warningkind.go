@@ -78,6 +78,7 @@ const (
 	WarnRepeated     WarningKind = "repeated"
 	WarnOldReading   WarningKind = "old-reading"
 	WarnMixedReading WarningKind = "mixed-reading"
+	WarnUnchecked    WarningKind = "unchecked"
 
 	WarnEarlier       WarningKind = "earlier"
 	WarnBetterEarlier WarningKind = "better-earlier"
@@ -200,6 +201,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnRepeated:     {LevelResults, ByRerun, "`reread` cannot tell which values a resumed trial repeated", false, false},
 	WarnOldReading:   {LevelResults, 0, "the sweep keeps the reading of an older release, and `reread` would change its winner", false, false},
 	WarnMixedReading: {LevelResults, ByRerun, "the objective of a trial was not read like that of the others", false, false},
+	WarnUnchecked:    {LevelResults, 0, "the winner's result may be a final test score, and its log is too long for a query to check that", false, false},
 
 	WarnEarlier:       {LevelNote, 0, "how many earlier trials a search uses as results, and how many as estimates", false, false},
 	WarnBetterEarlier: {LevelResults, 0, "a sweep of `warm_start` has a better result, which the search does not repeat", false, false},

@@ -40,7 +40,7 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	winners := end.ranking(file).Select("")
 	const fewParts = 4 // a longer comparison fills the screen
 	hasRoom := len(winners) <= 1 && (end.summary == nil || len(end.summary.Parts) <= fewParts)
-	if best := end.BestLine; best != nil && hasRoom && strings.ContainsAny(best.Line, "0123456789") { // and not only the end of a JSON document
+	if end.BestLine != nil && hasRoom {
 		opt.Output = append(opt.Output, analysis.Line{Label: "printed", Text: end.excerpt(file.Objective.Name, width-len(tabular.Labeled("", "")))})
 	}
 	opt.Output = append(opt.Output, r.a.DescribeOutput(ctx, cl, &end.SweepStatus, file, winners)...)

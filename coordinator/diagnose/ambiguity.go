@@ -46,7 +46,7 @@ func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.Readings {
 	}) {
 		return nil
 	}
-	trials, err := c.firstOutputs(sw, metric, len(file.Limits) > 0 || len(file.Objectives()) > 1)
+	trials, err := c.firstOutputs(sw, metric, len(file.Limits) > 0 || len(file.Objectives()) > 1, map[int64]string{})
 	if err != nil { // the rest of the status does not depend on it
 		c.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
@@ -70,7 +70,8 @@ func (c *Checks) IsAmbiguous(sw *sweeps.Sweep, file *spec.Spec) bool {
 const MaxComparedOutputs = 20
 
 // firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
-func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective, selectsStep bool) (trials []objective.Trial, err error) {
+// texts keeps the outputs by index, so that a caller with several metrics reads each only once.
+func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective, selectsStep bool, texts map[int64]string) (trials []objective.Trial, err error) {
 	isLegacy := !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
 	for index, err := range c.sampleFinished(sw) {
 		if err != nil {
@@ -84,10 +85,13 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective, selects
 		if t == nil || t.State != sweeps.TrialFinished { // changed since the columns were read
 			continue
 		}
-		text, err := c.outputOf(t)
-		if err != nil {
-			return nil, err
+		if _, isRead := texts[index]; !isRead {
+			texts[index], err = c.outputOf(t)
+			if err != nil {
+				return nil, err
+			}
 		}
+		text := texts[index]
 		if len(text) == 1 {
 			continue
 		}
@@ -157,23 +161,46 @@ func (c *Checks) outputOf(t *sweeps.Trial) (string, error) {
 	if len(t.Checkpoints) == 0 { // its retries started over
 		attempts = slices.DeleteFunc(attempts, func(ref sweeps.AttemptRef) bool { return ref.TrialKey == t.Latest().TrialKey && ref != t.Latest() })
 	}
+	attempts = attempts[max(0, len(attempts)-MaxComparedOutputs):]
+	part := c.partSize(attempts)
 	var stdout, stderr strings.Builder
-	for _, ref := range attempts[max(0, len(attempts)-MaxComparedOutputs):] {
-		stdout.WriteString(c.ends(ref, "stdout"))
-		stderr.WriteString(c.ends(ref, "stderr"))
+	for _, ref := range attempts {
+		stdout.WriteString(c.ends(ref, "stdout", part))
+		stderr.WriteString(c.ends(ref, "stderr", part))
 	}
 	return stdout.String() + "\n" + stderr.String(), err
 }
 
+// partSize returns how many bytes are read at each end of the streams of a trial's attempts. Together, they cost no more than a single
+// attempt with two long streams.
+func (c *Checks) partSize(attempts []sweeps.AttemptRef) int64 {
+	const longest = 32 << 10
+	var sizes []int64
+	for _, ref := range attempts {
+		for _, stream := range []string{"stdout", "stderr"} {
+			size, _, _ := c.Logs.Written(ref, stream) // output that cannot be read has no numbers
+			sizes = append(sizes, size)
+		}
+	}
+	for part := int64(longest); ; part /= 2 {
+		var total int64
+		for _, size := range sizes {
+			total += min(size, 2*part)
+		}
+		if total <= 4*longest {
+			return part
+		}
+	}
+}
+
 // ends returns the beginning and the end of a stream. The results of a training stand there.
-func (c *Checks) ends(of sweeps.AttemptRef, stream string) string {
-	const part = 32 << 10
+func (c *Checks) ends(of sweeps.AttemptRef, stream string, part int64) string {
 	size, _, _ := c.Logs.Written(of, stream) // output that cannot be read has no numbers
-	head, _ := c.Logs.Read(of, stream, 0, part)
+	head, _ := c.Logs.Read(of, stream, 0, int(part))
 	if size <= int64(len(head)) {
 		return string(head)
 	}
-	tail, _ := c.Logs.Read(of, stream, max(int64(len(head)), size-part), part)
+	tail, _ := c.Logs.Read(of, stream, max(int64(len(head)), size-part), int(part))
 	if size > 2*part {
 		head = append(head, '\n')
 	}

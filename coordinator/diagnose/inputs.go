@@ -34,6 +34,7 @@ func (c *Checks) checkInputs(sw *sweeps.Sweep, file *spec.Spec) inputAmbiguity {
 		return known
 	}
 	known = inputAmbiguity{trials: finished}
+	texts := map[int64]string{}
 	for _, name := range file.Inputs(file.Objective.Name) {
 		if from := sw.MetricSource; name == from.Metric && (from.Values > 0 && from.Line == "" || from.Logger != "") { // it is not read from the output
 			continue
@@ -44,7 +45,7 @@ func (c *Checks) checkInputs(sw *sweeps.Sweep, file *spec.Spec) inputAmbiguity {
 			continue
 		}
 		input := sweeps.Objective{Name: name, Goal: cmp.Or(sweeps.InferGoal(name), file.Objective.Goal)}
-		trials, err := c.firstOutputs(sw, input, false)
+		trials, err := c.firstOutputs(sw, input, false, texts)
 		if err != nil { // the rest of the status does not depend on it
 			c.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 			return inputAmbiguity{}

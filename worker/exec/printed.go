@@ -225,6 +225,7 @@ func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader,
 			points[i] = sweeps.Point(p)
 		}
 		curve := sweeps.PrintedCurve{Metric: c.Metric, Unit: c.Source.Unit, Points: sweeps.ThinEvenly(points, step), Final: c.Final, Epochs: c.Epochs}
+		curve.BeforeObjective = c.ValuesAfter > 0
 		for i, at := range c.Places {
 			line := sweeps.PrintedLine{Point: points[i], Text: at.Line, Stream: string(Stderr), End: at.End}
 			if i < c.OnStdout {
@@ -232,7 +233,7 @@ func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader,
 			}
 			curve.Lines = append(curve.Lines, line)
 		}
-		if c.BeforeCurve || c.Startup && sweeps.LooksLikeSetting(c.Metric, points[0].Value) {
+		if c.ValuesAfter > 1 || (c.Startup && sweeps.LooksLikeSetting(c.Metric, points[0].Value)) {
 			curve.Kind = sweeps.MetricSetting
 		} else if c.Renamed {
 			curve.Kind = sweeps.MetricRenamed

@@ -8,8 +8,8 @@ import (
 )
 
 // QuoteOutput returns the line at an offset of some output, with up to around lines on each side, and its index among them. Of the others,
-// it leaves out empty lines and what a terminal would have overwritten.
-func QuoteOutput(text string, offset, around int) (lines []string, own int) {
+// it leaves out empty lines and what a terminal would have overwritten. It returns no lines unless that line has a value, which is given in a unit.
+func QuoteOutput(text string, offset, around int, value float64, unit string) (lines []string, own int) {
 	start, end := strings.LastIndexAny(text[:offset], "\r\n")+1, len(text)
 	if n := strings.IndexAny(text[offset:], "\r\n"); n >= 0 {
 		end = offset + n
@@ -19,7 +19,11 @@ func QuoteOutput(text string, offset, around int) (lines []string, own int) {
 	if offset < end { // otherwise only the line is known, and not which part of it
 		start = offset
 	}
-	return slices.Concat(before, []string{quoteLine(text[start:end])}, after), len(before)
+	line := quoteLine(text[start:end])
+	if !scrape.HasValue(line, value, unit) {
+		return nil, 0
+	}
+	return slices.Concat(before, []string{line}, after), len(before)
 }
 
 func shownLines(text string) (lines []string) {

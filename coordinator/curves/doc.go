@@ -1,0 +1,25 @@
+// Package curves turns what attempts have reported and printed into the curves and the results of trials.
+//
+// # Vocabulary
+//
+//   - A series has the recorded points of one metric in one attempt. A result is the value of it that counts (counting.go).
+//   - A listed metric is named in the sweep file, and workers record it. A derived metric is computed from those when it is read
+//     (derived.go). An unlisted metric is parsed here from the output, and is in no trial's record (unlisted.go). A [View] reads all three.
+//   - A training is an attempt together with those that it resumed or continued (lineage.go).
+//   - A final value is printed after the end of a curve, and is no point of it. A sweep's reading says whether it makes this distinction,
+//     which releases up to 59b84696 did not (finalvalues.go).
+//   - Parsing applies a sweep's rules to every line. A survey finds all metrics, but only samples frequent lines.
+//   - Marks are facts about an attempt's output, such as the place of its result's line, that are stored when it ends (marks.go).
+//   - An excerpt has only the two ends of each stream of an output (excerpt.go).
+//
+// # Rules
+//
+// The package writes series, but no records. It reaches the event loop only through [Hooks].
+//
+// Series change only when an attempt ends ([Curves.Finish], [Curves.StoreUnlisted]) or a user asks for it ([Curves.Reread], [Curves.Recount]).
+// Queries write none, so a read-only command leaves a released home unchanged.
+//
+// The checks that a query runs unasked, [Curves.CheckWinner], [Curves.Source] and [Curves.CatalogOf], read only marks and excerpts, so their
+// cost does not depend on the size of the logs. An excerpt proves nothing about its gap: if that could change the winner, a warning says
+// that it was not checked. Whole logs are read only for the values that a user asks for.
+package curves

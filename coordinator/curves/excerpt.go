@@ -1,0 +1,92 @@
+package curves
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	"swath/sweeps"
+)
+
+// These limits, in bytes, keep what a query reads for the checks of a sweep below 5 MB. Package diagnose reads up to 2.5 MiB of that.
+// A survey samples frequent lines, so it can afford longer excerpts than a parser.
+const (
+	parsedExcerpt   = 64 << 10
+	surveyedExcerpt = 512 << 10
+	parserBudget    = 1 << 20   // for all trials of a sweep
+	surveyBudget    = 640 << 10 // for all attempts of the winner
+)
+
+// gap is the middle of a stream, which an excerpt omits.
+type gap struct{ offset, size int64 }
+
+// isCut reports whether the output is an excerpt that omits something.
+func (o *recordedOutput) isCut() bool { return o.gaps != [2]gap{} }
+
+// readExcerpt returns at most limit bytes of an attempt's output. It keeps the ends of long streams, because scripts print their
+// settings first and their final values last.
+func (c *Curves) readExcerpt(ref sweeps.AttemptRef, limit int64) (*recordedOutput, error) {
+	var o recordedOutput
+	sizes := c.streamSizes(ref)
+	for i, stream := range outputStreams {
+		share := min(sizes[i], max(limit/2, limit-sizes[1-i]))
+		tailSize := share - share/2
+		head, headErr := c.logs.Read(ref, stream, 0, int(share/2))
+		tail, tailErr := c.logs.Read(ref, stream, sizes[i]-tailSize, int(tailSize))
+		if err := cmp.Or(headErr, tailErr); err != nil {
+			return nil, fmt.Errorf("read the output of %s: %w", ref, err)
+		}
+		if share < sizes[i] { // a part of a line could have a part of a number
+			head = head[:bytes.LastIndexAny(head, "\r\n")+1]
+			tail = afterFirstLine(tail)
+			o.gaps[i] = gap{offset: int64(len(head)), size: sizes[i] - int64(len(head)+len(tail))}
+		}
+		o.text[i] = slices.Concat(head, tail)
+		o.omits[i] = sweeps.JoinShortened(o.text[i])
+	}
+	return &o, nil
+}
+
+func afterFirstLine(text []byte) []byte {
+	end := bytes.IndexAny(text, "\r\n")
+	if end < 0 {
+		return nil
+	}
+	return text[end+1:]
+}
+
+// excerptReader reads excerpts until its budget is spent.
+type excerptReader struct {
+	c      *Curves
+	budget int64
+}
+
+// read is readExcerpt within the budget. When that is spent, an excerpt omits everything.
+func (r *excerptReader) read(ref sweeps.AttemptRef, limit int64) (*recordedOutput, error) {
+	const overhead = 2 << 10 // opening a log costs about as much as parsing this many bytes
+	limit = min(limit, max(r.budget, 0))
+	r.budget -= max(min(r.c.outputSize(ref), limit), overhead)
+	return r.c.readExcerpt(ref, limit)
+}
+
+// surveyExcerpt finds the metrics in an excerpt. Only the objective has the unit of its sweep, because the units of the others would
+// take the whole output of the first trial.
+func (v View) surveyExcerpt(id sweeps.SweepID, o *recordedOutput, step int64) ([]sweeps.PrintedCurve, error) {
+	units := map[string]string{}
+	if sw, err := v.c.store.Sweep(string(id)); err == nil && sw.Unit != "" {
+		units[v.file.ReadObjective()] = sw.Unit
+	}
+	return v.surveyOutput(id, o, step, units)
+}
+
+// parseExcerpt applies rules to an excerpt of a sweep's output. Like surveyExcerpt, it knows only the unit of the objective.
+func (c *Curves) parseExcerpt(sw *sweeps.Sweep, objective string, o *recordedOutput, rules []sweeps.MetricRule) (parsedOutput, error) {
+	rules = slices.Clone(rules)
+	for i, r := range rules {
+		if r.Name == objective {
+			rules[i].Unit = sw.Unit
+		}
+	}
+	return c.applyRules(o, rules)
+}

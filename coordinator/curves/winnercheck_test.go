@@ -1,0 +1,111 @@
+package curves_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"swath/sweeps"
+)
+
+func TestThePrintedLineHasTheResult(t *testing.T) {
+	for name, c := range map[string]struct{ output, want string }{
+		"a curve":              {training("", 0.5, 0.8125, 0.7), "epoch=2 acc=0.8125"},
+		"a long log":           {training(filler(400), 0.5, 0.8125, 0.7), "epoch=2 acc=0.8125"},
+		"a Python dictionary":  {"{'scores': {'acc': 0.8125,\n            'loss': 0.25},\n 'took': '0:00:07'}\n", "'acc': 0.8125,"},
+		"a JSON document":      {"{\n  \"acc\": 0.8125,\n  \"other\": 0.8125,\n  \"size\": 31\n}\n", `"acc": 0.8125,`},
+		"a colored dictionary": {"{\n  \x1b[1m\"acc\"\x1b[0m: 0.8125,\n  \"size\": 31}\n", ""},
+		"a fraction":           {"acc: 13/16\n", "acc: 13/16"},
+		"a decimal comma":      {"acc: 0,8125\n", "acc: 0,8125"},
+		"a tensor":             {"acc: tensor(8.125e-01)\n", "acc: tensor(8.125e-01)"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, false, "")
+			trial := f.finish(c.output)
+			if result := trial.Metrics["acc"].Max; result != 0.8125 {
+				t.Fatalf("the result is %v", result)
+			}
+			got := ""
+			if line := f.CheckWinner(f.sweep, f.file).Line; line != nil {
+				got = line.Line
+			}
+			if got != c.want {
+				t.Errorf("the printed line is %q, want %q", got, c.want)
+			}
+			explained, err := f.ExplainResult(f.sweep, f.file, trial)
+			if err != nil || slices.Contains(explained, "  > "+c.want) != (len(explained) > 0) || (c.want != "") != (len(explained) > 0) {
+				t.Errorf("the explanation is %q (%v), want the line %q", explained, err, c.want)
+			}
+		})
+	}
+}
+
+func TestALineIsQuotedFromTheEndOfAnExcerpt(t *testing.T) {
+	f := newFixture(t, true, "")
+	f.record(training(filler(400), 0.5, 0.6, 0.8), false)
+	if line := f.CheckWinner(f.sweep, f.file).Line; line == nil || line.Line != "epoch=3 acc=0.8" {
+		t.Errorf("the printed line is %+v", line)
+	}
+}
+
+func TestAReleasedSweepIsCheckedFromExcerpts(t *testing.T) {
+	long, test := filler(100), "acc=0.95\n"
+	for name, c := range map[string]struct {
+		winner string
+		kind   sweeps.WarningKind
+		text   string
+	}{
+		"a short log with a test score":   {training("", 0.1, 0.2, 0.3) + test, sweeps.WarnOldReading, "trial 0 would win"},
+		"long epochs with a test score":   {training(long, 0.1, 0.2, 0.3) + test, sweeps.WarnOldReading, "trial 0 would win"},
+		"a test score after a long gap":   {training(long, 0.1, 0.2, 0.3) + long + test, sweeps.WarnUnchecked, "not checked"},
+		"a gap without values":            {training("", 0.1, 0.2, 0.3) + long + test, sweeps.WarnOldReading, "trial 0 would win"},
+		"a test score in the gap":         {training(long, 0.1, 0.2, 0.3) + test + long, sweeps.WarnUnchecked, "not checked"},
+		"two final values after a gap":    {training(long, 0.1, 0.2, 0.3) + long + "acc=0.3\n" + test, sweeps.WarnUnchecked, "not checked"},
+		"long epochs and no test score":   {training(long, 0.1, 0.2, 0.9), "", ""},
+		"an early result before a gap":    {training(long, 0.9, 0.2, 0.3, 0.4) + long, "", ""},
+		"a single value after a long log": {long + test, "", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, true, "")
+			f.record(training("", 0.4, 0.5, 0.6), false)
+			f.record(c.winner, false)
+			f.wantWarning(c.kind, c.text)
+		})
+	}
+}
+
+func TestRivalsBeyondTheBudgetAreNotNamedAsWinners(t *testing.T) {
+	f := newFixture(t, true, "")
+	f.record(training("", 0.1, 0.2, 0.7)+"acc=0.95\n", false)
+	for range 20 {
+		f.record(training(filler(30), 0.1, 0.2, 0.3)+"acc=0.9\n", false)
+	}
+	f.wantWarning(sweeps.WarnOldReading, "some were not checked")
+}
+
+func TestASurplusValueInALongLog(t *testing.T) {
+	output := func(scores ...float64) string {
+		var text strings.Builder
+		for i, score := range scores[:3] {
+			fmt.Fprintf(&text, "%sacc=%g\nepoch %d done\n", filler(300), score, i+1)
+		}
+		return text.String() + fmt.Sprintf("acc=%g\n", scores[3])
+	}
+	f := newFixture(t, false, "metrics: all\n")
+	f.record(output(0.4, 0.5, 0.6, 0.7), true)
+	winner := f.record(output(0.1, 0.2, 0.3, 0.9), true) // release ba2a8d1e stored no marks for this sweep
+	f.wantWarning(sweeps.WarnUnchecked, "not checked")
+
+	_, err := f.StoreUnlisted(winner.Latest(), winner.Metrics)
+	f.must(err)
+	f.ForgetWinner("s")
+	f.wantWarning(sweeps.WarnOtherCurve, "one value more than there are epochs")
+}
+
+func TestAFinalValueThatWouldChooseAnotherWinner(t *testing.T) {
+	f := newFixture(t, false, "")
+	f.finish(training(filler(300), 0.4, 0.5, 0.6) + "acc=0.1\n")
+	f.finish(training(filler(300), 0.1, 0.2, 0.3) + "acc=0.9\n")
+	f.wantWarning(sweeps.WarnFinalValue, "trial 1 would win by final_acc")
+}

@@ -1,0 +1,25 @@
+// Package files owns the stored files: checkpoints, code and data, and artifacts.
+//
+// # Vocabulary
+//
+//   - A blob is a checkpoint, or a chunk of code or data, named by its digest (blobs.go).
+//   - A resume point is the checkpoint from which an unfinished trial would continue. A model is the last checkpoint of a finished trial.
+//   - An unsent checkpoint is only on a worker (unsent.go).
+//   - A reference is what the home has of a checkpoint on [SharedStorage] (references.go).
+//   - [Artifacts] are the other files of a trial. They have a quota of their own.
+//
+// # Rules
+//
+// The package reaches the event loop only through [Services] and [Hooks], and the loop never waits for it to delete a file.
+//
+// A blob stays while a record refers to it. The exceptions are beaten models (retention.go), evictions (quota.go), and what a user deletes
+// (clean.go). With keep_best, a trial's best epoch stays as long as its model (bestepochs.go). The same retention rule applies to unsent
+// checkpoints (disposition.go).
+//
+// The coordinator names each copy on shared storage with a serial number before the worker publishes it, and never reuses the name of garbage.
+// Any machine that has the directory may therefore delete garbage, however late (shared.go), or supply chunks (relay.go). A checkpoint counts
+// as missing only if the directory's marker file is there. A home deletes only names that it has drawn itself, and each only once (namespace.go).
+//
+// The coordinator tells each worker where to get its next chunk of code or data: from another worker that has it, or from the coordinator
+// (chunklocator.go).
+package files
