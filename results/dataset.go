@@ -52,7 +52,7 @@ func NewDataset(sweep Source, now time.Time) *Dataset {
 	return JointDataset([]Source{sweep}, now)
 }
 
-// JointDataset returns the dataset of one sweep or more.
+// JointDataset returns the dataset of one sweep or more. It observes every batch, so make one dataset for all steps of a query.
 func JointDataset(list []Source, now time.Time) *Dataset {
 	return &Dataset{selectionOf(list, now), list[0]}
 }
@@ -251,7 +251,13 @@ func (d *Dataset) Where(where string) (*Selection, error) {
 }
 
 // Select answers a question about trials.
-func (d *Dataset) Select(q Question) (*Selection, error) { return d.answer(q) }
+func (d *Dataset) Select(q Question) (*Selection, error) {
+	isWholeSweep := !d.Fields.sweeps && q.Where == "" && q.Pareto == "" && !q.Grouped()
+	if q.Shortlist && isWholeSweep {
+		return d.shortlist(nil)
+	}
+	return d.answer(q)
+}
 
 // Rows returns all trials in order of index.
 func (d *Dataset) Rows() ([]Row, error) {

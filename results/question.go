@@ -59,20 +59,14 @@ func (q Question) Ask(file *spec.Spec, trials Trials, now time.Time) (*Answer, e
 	return &s.Answer, err
 }
 
-// Compiles reports whether the question is valid for some sweeps, and so are the columns that show names.
-func (q Question) Compiles(sources []Source, show string) bool {
-	s := selectionOf(sources, time.Time{})
-	_, _, err := q.compile(&s.Answer)
+// Compiles reports whether the question is valid for a dataset, and so are the columns that show names.
+func (q Question) Compiles(d *Dataset, show string) bool {
+	answer := d.Answer // compile adds hints
+	_, _, err := q.compile(&answer)
 	if err == nil && show != "" {
-		_, err = ParseColumns(show, s.Fields)
+		_, err = ParseColumns(show, d.Fields)
 	}
 	return err == nil
-}
-
-// SourceFields returns the names in the trials of some sweeps.
-func SourceFields(sources []Source) *Fields {
-	s := selectionOf(sources, time.Time{})
-	return &s.Fields
 }
 
 // compile resolves the names in the question. groups is nil if the question asks for trials.

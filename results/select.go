@@ -23,10 +23,7 @@ type Selection struct {
 // SelectFrom answers a question about the trials of one sweep or of several. It reads only the columns that the question
 // names. now bounds the duration of trials that still run.
 func (q Question) SelectFrom(sources []Source, now time.Time) (*Selection, error) {
-	if q.Shortlist && len(sources) == 1 && q.Where == "" && q.Pareto == "" && !q.Grouped() {
-		return NewDataset(sources[0], now).shortlist(nil)
-	}
-	return selectionOf(sources, now).answer(q)
+	return JointDataset(sources, now).Select(q)
 }
 
 // answer finds what the question asks for. No trial was chosen before.

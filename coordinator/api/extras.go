@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"swath/coordinator"
 	"swath/internal/lazyregexp"
@@ -12,6 +13,7 @@ import (
 	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 )
 
@@ -29,36 +31,43 @@ func (s *sweepService) askWithExtras(ctx context.Context, r *pb.QueryTrialsReque
 	words := dottedName().FindAllString(stringLiteral().ReplaceAllString(extras.NamedIn, "$1"), -1)
 	mayReadConfig := callerOf(ctx).Role != sweeps.RoleViewer
 	var hidden []string
+	var err error
 	if r.GetDifferentConfig() && mayReadConfig {
-		var err error
 		if extras.Config, hidden, err = s.c.DifferentConfigKeys(records); err != nil {
 			return nil, err
 		}
 	}
-	fields := results.SourceFields(sources)
-	// A name may be known in only some of the sweeps.
-	if len(sources) > 1 || extras.AllMetrics || extras.Config != nil || !q.Compiles(sources, r.GetShow()) || slices.ContainsFunc(words, fields.Yields) {
-		if err := s.addExtras(sources, records, extras); err != nil {
+	data := results.JointDataset(sources, time.Now())
+	isAskedFor := extras.AllMetrics || extras.Config != nil
+	isJoint := len(sources) > 1 // a name may be known in only some of the sweeps
+	if isAskedFor || isJoint || !q.Compiles(data, r.GetShow()) || slices.ContainsFunc(words, data.Fields.Yields) {
+		if data, err = s.addExtras(data, sources, records, extras); err != nil {
 			return nil, err
 		}
-		if mayReadConfig && !q.Compiles(sources, r.GetShow()) {
-			fields = results.SourceFields(sources)
-			for _, word := range slices.DeleteFunc(slices.Clone(words), fields.Knows) {
+		unknown := slices.DeleteFunc(slices.Clone(words), data.Fields.Knows)
+		if mayReadConfig && len(unknown) > 0 && !q.Compiles(data, r.GetShow()) {
+			for _, word := range unknown {
 				extras.Config = append(extras.Config, strings.TrimPrefix(word, sweeps.ConfigPrefix))
 			}
-			if err := s.addExtras(sources, records, extras); err != nil {
+			if data, err = s.addExtras(data, sources, records, extras); err != nil {
 				return nil, err
 			}
 		}
 	}
-	answer, err := ask(q, sources)
+	var answer *results.Selection
+	if !isJoint {
+		q, err = analysis.WithFront(q, data)
+	}
+	if err == nil {
+		answer, err = data.Select(q)
+	}
 	if err == nil && r.GetShow() != "" && r.GetByColumn() && !q.Grouped() {
 		_, err = results.ParseColumns(r.GetShow(), answer.Fields)
 	}
 	if err != nil {
 		return nil, s.withUnlistedNames(err, records[len(records)-1])
 	}
-	if mayReadConfig && len(sources) > 1 {
+	if mayReadConfig && isJoint {
 		answer.Hints = append(answer.Hints, s.unsweptHints(words, answer.Fields.Params(), sources, records)...)
 	}
 	if hidden = slices.DeleteFunc(hidden, func(key string) bool { return slices.Contains(extras.Config, key) }); len(hidden) > 0 {
@@ -80,13 +89,17 @@ func (s *sweepService) withUnlistedNames(err error, sw *sweeps.Sweep) error {
 
 // unsweptHints notes the named parameters that some sweeps have only in their config files, so that their trials have no value.
 func (s *sweepService) unsweptHints(words, params []string, sources []results.Source, records []*sweeps.Sweep) (hints []string) {
+	datasets := make([]*results.Dataset, len(sources)) // each is made when a word needs it
 	for _, word := range words {
 		name := sweeps.FullName(word, params)
 		if !slices.Contains(params, name) || strings.HasPrefix(name, sweeps.ConfigPrefix) {
 			continue
 		}
 		for i, sw := range records {
-			if results.SourceFields(sources[i : i+1]).Knows(fmt.Sprintf("params[%q]", name)) {
+			if datasets[i] == nil {
+				datasets[i] = results.NewDataset(sources[i], time.Now())
+			}
+			if datasets[i].Fields.Knows(fmt.Sprintf("params[%q]", name)) {
 				continue
 			}
 			if inConfig, _ := s.c.ColumnsWith(sw, coordinator.Extras{Config: []string{name}}); inConfig != nil { // it is only a hint
@@ -98,17 +111,22 @@ func (s *sweepService) unsweptHints(words, params []string, sources []results.So
 	return hints
 }
 
-func (s *sweepService) addExtras(sources []results.Source, records []*sweeps.Sweep, extras coordinator.Extras) error {
+// addExtras adds extras to the sources, and returns their dataset. That is still data if no trial has any.
+func (s *sweepService) addExtras(data *results.Dataset, sources []results.Source, records []*sweeps.Sweep, extras coordinator.Extras) (*results.Dataset, error) {
+	added := false
 	for i, sw := range records {
 		batches, err := s.c.ColumnsWith(sw, extras)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if batches != nil {
-			sources[i].Batches = batches
+			sources[i].Batches, added = batches, true
 		}
 	}
-	return nil
+	if !added {
+		return data, nil
+	}
+	return results.JointDataset(sources, time.Now()), nil
 }
 
 func (s *sweepService) ListMetrics(_ context.Context, r *pb.ListMetricsRequest) (*pb.ListMetricsResponse, error) {

@@ -4,14 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"google.golang.org/grpc"
 
 	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/results"
-	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -48,15 +46,6 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) err
 	default:
 		return s.sendRecords(first, answer, records[0].ID, stream)
 	}
-}
-
-func ask(q results.Question, sources []results.Source) (answer *results.Selection, err error) {
-	if len(sources) == 1 {
-		if q, err = analysis.WithFront(q, results.NewDataset(sources[0], time.Now())); err != nil {
-			return nil, err
-		}
-	}
-	return q.SelectFrom(sources, time.Now())
 }
 
 // sources returns the sweeps that a question is about, and their records.
