@@ -23,7 +23,7 @@ func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 		return nil // another version wrote it, it is large, or its objective is ambiguous
 	}
 	ask := func(metric string) []results.Row {
-		_, found, err := a.Ask(ctx, cl, string(st.ID), results.Question{Where: where}, "", metric)
+		found, err := a.AskSweep(ctx, cl, st, results.Question{Where: where}, "", metric)
 		if err != nil {
 			return nil
 		}

@@ -190,9 +190,15 @@ func (a *Runner) Ask(ctx context.Context, cl *home.Client, sweep string, q resul
 	if err != nil {
 		return nil, nil, err
 	}
+	found, err := a.AskSweep(ctx, cl, st, q, x, metric)
+	return st, found, err
+}
+
+// AskSweep is [Runner.Ask] for a caller that has the sweep's status, for which the coordinator would run all its checks again.
+func (a *Runner) AskSweep(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, q results.Question, x, metric string) (*results.Answer, error) {
 	file, err := spec.Parse(st.Source, st.File)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	found := &results.Answer{Objective: file.Objective}
 	aims, at := results.ObjectivesOf(file), console.Now()
@@ -224,7 +230,7 @@ func (a *Runner) Ask(ctx context.Context, cl *home.Client, sweep string, q resul
 		})
 	})
 	found.Fields, found.Hints = results.FieldsTold(names, aims), hints
-	return st, found, err
+	return found, err
 }
 
 // AskAbout is like [Runner.Ask] for a metric that a user has named: a listed one, an unlisted one, or a value such as loss.at(best).
@@ -235,7 +241,8 @@ func (a *Runner) AskAbout(ctx context.Context, cl *home.Client, sweep string, q 
 	}
 	st, found, err := a.Ask(ctx, cl, sweep, q, x, "")
 	if err == nil && metric != "" && !sweeps.IsUsage(metric) && !slices.Contains(found.Fields.Metrics(), metric) {
-		if st, more, err := a.Ask(ctx, cl, sweep, q, x, metric); err == nil {
+		more, err := a.AskSweep(ctx, cl, st, q, x, metric)
+		if err == nil {
 			return st, more, nil
 		}
 	}

@@ -101,10 +101,18 @@ func (a *commands) checkOmitted(ctx context.Context, cl *home.Client, list []*sw
 	}
 	for _, st := range slices.Backward(list) {
 		catalog, _ := cl.Catalog(ctx, st.ID) // it is only a hint
-		if names := catalog.Omitted(); len(names) > 0 {
-			a.Note("note: --all-metrics adds %s", tabular.Clean(plural.Few(names, 4)))
+		if a.noteOmitted(catalog) {
 			break
 		}
 	}
 	return nil
+}
+
+// noteOmitted names the metrics that --all-metrics would add, and reports whether there are any.
+func (a *commands) noteOmitted(catalog sweeps.MetricCatalog) bool {
+	names := catalog.Omitted()
+	if len(names) > 0 {
+		a.Note("note: --all-metrics adds %s", tabular.Clean(plural.Few(names, 4)))
+	}
+	return len(names) > 0
 }

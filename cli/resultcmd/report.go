@@ -178,7 +178,7 @@ func (a *commands) addClaimedMetrics(ctx context.Context, cl *home.Client, s *re
 			if slices.ContainsFunc(s.Rows, func(r results.Row) bool { _, has := r.Metrics[m.Metric]; return has }) {
 				continue
 			}
-			_, found, err := a.query.Ask(ctx, cl, string(s.ID), results.Question{Where: s.Where, Sort: "index"}, "", m.Metric)
+			found, err := a.query.AskSweep(ctx, cl, s.SweepStatus, results.Question{Where: s.Where, Sort: "index"}, "", m.Metric)
 			if errors.Is(err, sweeps.ErrInvalid) {
 				continue // no trial has it, which the verdict says
 			}

@@ -181,11 +181,6 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 		a.query.PrintHints(hints)
 		return results.WriteGroups(out, format, groups, layout)
 	}
-	if opt.columns == "" || opt.allMetrics {
-		if err := a.checkOmitted(ctx, cl, of.Sweeps, opt.allMetrics); err != nil {
-			return err
-		}
-	}
 	w := a.query.NewRowWriter(out, of, format, opt.columns, layout)
 	w.AllMetrics = opt.allMetrics
 	if format == results.Table && opt.columns == "" && opt.sweeps != "" {
@@ -196,6 +191,16 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 	}
 	if width > 0 && format == results.Table && len(of.Sweeps) == 1 && opt.columns == "" { // a terminal
 		w.Answer = a.query.Conclude(ctx, cl, of.Sweeps[0], "")
+	}
+	switch {
+	case w.Answer != nil && w.Answer.Catalog != nil: // the summary has fetched it, so the coordinator supports --all-metrics
+		if !opt.allMetrics {
+			a.noteOmitted(w.Answer.Catalog)
+		}
+	case opt.columns == "" || opt.allMetrics:
+		if err := a.checkOmitted(ctx, cl, of.Sweeps, opt.allMetrics); err != nil {
+			return err
+		}
 	}
 	if err := a.query.PrintRows(ctx, cl, q, w); err != nil || w.Curve == "" || opt.where != "" || opt.pareto != "" {
 		return err

@@ -21,7 +21,6 @@ import (
 	"swath/results/analysis"
 	"swath/results/apijson"
 	"swath/sweeps"
-	"swath/sweeps/spec"
 )
 
 // lsOptions are the flags of `swath ls`.
@@ -132,7 +131,7 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 		asked.Go(func() {
 			best, varied, changed := "-", "-", ""
 			if i < mostValued {
-				best, varied, changed = a.bestValue(ctx, cl, st), history[st.ID].varied(), history[st.ID].changed(width)
+				best, varied, changed = a.bestValue(ctx, cl, history[st.ID]), history[st.ID].varied(), history[st.ID].changed(width)
 			}
 			rows[i] = append(slices.Insert(rows[i], bestColumn, best), projectName(st.WorkDir, all), varied, age(console.Now().Sub(st.Created)), changed)
 		})
@@ -156,7 +155,7 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 
 const (
 	bestColumn = 4
-	mostValued = 30 // sweeps have their best value, hyperparameters and changes in the list: each takes four requests
+	mostValued = 30 // sweeps have their best value, hyperparameters and changes in the list: each takes three requests
 )
 
 // age formats how long ago a sweep was created.
@@ -172,16 +171,16 @@ func age(d time.Duration) string {
 }
 
 // bestValue returns the objective's name and the result of the sweep's winner, as its summary states it.
-func (a *commands) bestValue(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) string {
-	if st.Counts.Finished == 0 {
+func (a *commands) bestValue(ctx context.Context, cl *home.Client, listed *listedSweep) string {
+	st, file := listed.file()
+	if file == nil || st.Counts.Finished == 0 {
 		return "-"
 	}
-	st, found, err := a.query.Ask(ctx, cl, string(st.ID), results.Question{Sort: "index", Shortlist: true}, "", "")
-	if err != nil || st.MayBe.WithholdWinner() {
+	if st.MayBe.WithholdWinner() || file.Front() != nil { // it has no single winner
 		return "-"
 	}
-	file, err := spec.Parse(st.Source, st.File)
-	if err != nil || file.Front() != nil {
+	found, err := a.query.AskSweep(ctx, cl, st, results.Question{Sort: "index", Shortlist: true}, "", "")
+	if err != nil {
 		return "-"
 	}
 	winner := analysis.Rank(file, found.Rows).Winner()

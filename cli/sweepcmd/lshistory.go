@@ -14,7 +14,7 @@ import (
 // listedSweep reads the details of a sweep when ls needs them. ls omits what cannot be read, such as the code for a viewer.
 type listedSweep struct {
 	previous *listedSweep // of the same directory and user; nil for the first
-	file     func() (*sweeps.Sweep, *spec.Spec)
+	file     func() (*sweeps.SweepStatus, *spec.Spec)
 	text     func() sweeps.SourceText
 }
 
@@ -24,10 +24,10 @@ func readHistory(ctx context.Context, cl *home.Client, all []*sweeps.SweepStatus
 	for _, st := range slices.Backward(all) {
 		project := [2]string{st.WorkDir, st.By}
 		s := &listedSweep{previous: latest[project]}
-		s.file = sync.OnceValues(func() (*sweeps.Sweep, *spec.Spec) {
+		s.file = sync.OnceValues(func() (*sweeps.SweepStatus, *spec.Spec) {
 			if full, err := cl.Sweep(ctx, string(st.ID)); err == nil {
 				if file, err := spec.Parse(full.Source, full.File); err == nil {
-					return full.Sweep, file
+					return full, file
 				}
 			}
 			return nil, nil
@@ -43,6 +43,15 @@ func readHistory(ctx context.Context, cl *home.Client, all []*sweeps.SweepStatus
 	return history
 }
 
+// submitted returns the sweep's record and file; neither if they cannot be read.
+func (s *listedSweep) submitted() spec.Submitted {
+	st, file := s.file()
+	if file == nil {
+		return spec.Submitted{}
+	}
+	return spec.Submitted{Sweep: st.Sweep, Spec: file}
+}
+
 // varied returns the first few hyperparameters.
 func (s *listedSweep) varied() string {
 	if _, file := s.file(); file != nil && len(file.Varied()) > 0 {
@@ -56,9 +65,7 @@ func (s *listedSweep) changed(width int) string {
 	if s.previous == nil {
 		return ""
 	}
-	var before, after spec.Submitted
-	before.Sweep, before.Spec = s.previous.file()
-	after.Sweep, after.Spec = s.file()
+	before, after := s.previous.submitted(), s.submitted()
 	if before.Spec == nil || after.Spec == nil {
 		return ""
 	}
