@@ -12,10 +12,14 @@ import (
 	"swath/sweeps/columns"
 )
 
-// countingStore counts how often all trials of a sweep are read, as for a ranking.
+// countingStore counts how often all trials of a sweep are read, as for a ranking, and the records that are visited.
 type countingStore struct {
 	coordinator.Store
-	scans atomic.Int64
+	scans, records atomic.Int64
+}
+
+func (s *countingStore) Trials(id sweeps.SweepID, from int64, fn func(*sweeps.Trial) bool) error {
+	return s.Store.Trials(id, from, func(t *sweeps.Trial) bool { s.records.Add(1); return fn(t) })
 }
 
 func (s *countingStore) Columns(id sweeps.SweepID, live func(sweeps.AttemptRef) (map[string]sweeps.Summary, error)) ([]*columns.Batch, error) {
@@ -114,6 +118,35 @@ func TestStatusDoesNotDeriveSeriesAgain(t *testing.T) {
 		w.sweep("s")
 		if n := metrics.points.Load(); n > 0 {
 			w.Errorf("the status of the finished sweep read %d points", n)
+		}
+	})
+}
+
+// Every `swath results` asks for the catalog, so one that needs no ranking reads only up to the first successful trial.
+func TestCatalogReadsOnlyTheFirstTrials(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.end()
+		store := &countingStore{Store: w.store.Store}
+		w.store.Store = store
+		w.start(nil)
+		m := w.connect("a", 1)
+		w.submit("s", 20, "")
+		for i := range int64(20) {
+			synctest.Wait()
+			m.run(at("s", i, 1), sweeps.ClassOK, 1)
+			m.said()
+		}
+		large := w.sweep("s").Clone()
+		large.Dispatched = 300_000
+		store.scans.Store(0)
+		store.records.Store(0)
+		catalog, err := w.Catalog(large)
+		must(w.T, err)
+		if len(catalog) != 1 || catalog[0].Name != "loss" {
+			w.Errorf("the catalog is %+v, want loss", catalog)
+		}
+		if scans, records := store.scans.Load(), store.records.Load(); scans > 0 || records != 1 {
+			w.Errorf("the catalog read all trials %d times and %d records, want 0 and 1", scans, records)
 		}
 	})
 }
