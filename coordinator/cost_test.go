@@ -12,7 +12,7 @@ import (
 	"swath/sweeps/columns"
 )
 
-// countingStore counts how often all trials of a sweep are read, as for a ranking, and the records that are visited.
+// countingStore counts how often all trials of a sweep are read, as for a ranking, and the records that are read.
 type countingStore struct {
 	coordinator.Store
 	scans, records atomic.Int64
@@ -25,6 +25,11 @@ func (s *countingStore) Trials(id sweeps.SweepID, from int64, fn func(*sweeps.Tr
 func (s *countingStore) Columns(id sweeps.SweepID, live func(sweeps.AttemptRef) (map[string]sweeps.Summary, error)) ([]*columns.Batch, error) {
 	s.scans.Add(1)
 	return s.Store.Columns(id, live)
+}
+
+func (s *countingStore) Rows(id sweeps.SweepID, indices []int64) ([]*sweeps.Trial, error) {
+	s.records.Add(int64(len(indices)))
+	return s.Store.Rows(id, indices)
 }
 
 // countingMetrics counts the points that are read.
@@ -122,21 +127,29 @@ func TestStatusDoesNotDeriveSeriesAgain(t *testing.T) {
 	})
 }
 
-// Every `swath results` asks for the catalog, so one that needs no ranking reads only up to the first successful trial.
-func TestCatalogReadsOnlyTheFirstTrials(t *testing.T) {
+// Every `swath results` asks for the status and the catalog, which sample the trials of a large sweep.
+func TestSamplesReadFewRecords(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.end()
-		store := &countingStore{Store: w.store.Store}
-		w.store.Store = store
-		w.start(nil)
+		const trials = 100
 		m := w.connect("a", 1)
-		w.submit("s", 20, "")
-		for i := range int64(20) {
+		w.submit("s", trials, "")
+		for i := range int64(trials) {
 			synctest.Wait()
 			m.run(at("s", i, 1), sweeps.ClassOK, 1)
 			m.said()
 		}
+		synctest.Wait()
+		w.end()
+		store := &countingStore{Store: w.store.Store}
+		w.store.Store = store
+		w.start(nil)
+		synctest.Wait()
+		store.records.Store(0)
 		large := w.sweep("s").Clone()
+		if n := store.records.Load(); n < trials || n >= 2*trials {
+			w.Errorf("the first status read %d records, want each of the %d about once in its search for output", n, trials)
+		}
+
 		large.Dispatched = 300_000
 		store.scans.Store(0)
 		store.records.Store(0)

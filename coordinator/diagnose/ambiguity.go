@@ -46,7 +46,7 @@ func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.Readings {
 	}) {
 		return nil
 	}
-	trials, err := c.firstOutputs(sw, metric, len(file.Limits) > 0 || len(file.Objectives()) > 1, map[int64]string{})
+	trials, err := c.firstOutputs(sw, file, metric, len(file.Limits) > 0 || len(file.Objectives()) > 1, map[int64]string{})
 	if err != nil { // the rest of the status does not depend on it
 		c.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
@@ -71,7 +71,7 @@ const MaxComparedOutputs = 20
 
 // firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
 // texts keeps the outputs by index, so that a caller with several metrics reads each only once.
-func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective, selectsStep bool, texts map[int64]string) (trials []objective.Trial, err error) {
+func (c *Checks) firstOutputs(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.Objective, selectsStep bool, texts map[int64]string) (trials []objective.Trial, err error) {
 	isLegacy := !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
 	for index, err := range c.sampleFinished(sw) {
 		if err != nil {
@@ -86,7 +86,7 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective, selects
 			continue
 		}
 		if _, isRead := texts[index]; !isRead {
-			texts[index], err = c.outputOf(t)
+			texts[index], err = c.outputOf(t, file)
 			if err != nil {
 				return nil, err
 			}
@@ -156,36 +156,56 @@ func (c *Checks) sampleFinished(sw *sweeps.Sweep) iter.Seq2[int64, error] {
 }
 
 // outputOf returns the ends of a trial's streams. If the trial resumed or continued another one, its curve begins in the output of earlier attempts.
-func (c *Checks) outputOf(t *sweeps.Trial) (string, error) {
-	attempts, err := c.Training(t.Latest())
+func (c *Checks) outputOf(t *sweeps.Trial, file *spec.Spec) (string, error) {
+	attempts, err := c.trainingOf(t, file)
+	if err != nil {
+		return "", err
+	}
+	var streams []outputStream
+	for _, ref := range attempts[max(0, len(attempts)-MaxComparedOutputs):] {
+		for _, name := range []string{"stdout", "stderr"} {
+			size, _, _ := c.Logs.Written(ref, name) // output that cannot be read has no numbers
+			if size > 0 {
+				streams = append(streams, outputStream{ref, name, size})
+			}
+		}
+	}
+	part, texts := partSize(streams), map[string]string{}
+	for _, s := range streams {
+		texts[s.name] += c.ends(s, part)
+	}
+	return texts["stdout"] + "\n" + texts["stderr"], nil
+}
+
+// trainingOf returns the attempts that may have printed a trial's curve, the earliest first.
+func (c *Checks) trainingOf(t *sweeps.Trial, file *spec.Spec) ([]sweeps.AttemptRef, error) {
+	latest := t.Latest()
+	mayHaveParent := t.Reused() || t.Lineage != nil || t.Origin.Kind != "" || file.Continue != ""
+	if t.Attempt == 1 && !mayHaveParent { // the usual case, for which Training would read the records again
+		return []sweeps.AttemptRef{latest}, nil
+	}
+	attempts, err := c.Training(latest)
 	if len(t.Checkpoints) == 0 { // its retries started over
-		attempts = slices.DeleteFunc(attempts, func(ref sweeps.AttemptRef) bool { return ref.TrialKey == t.Latest().TrialKey && ref != t.Latest() })
+		attempts = slices.DeleteFunc(attempts, func(ref sweeps.AttemptRef) bool { return ref.TrialKey == latest.TrialKey && ref != latest })
 	}
-	attempts = attempts[max(0, len(attempts)-MaxComparedOutputs):]
-	part := c.partSize(attempts)
-	var stdout, stderr strings.Builder
-	for _, ref := range attempts {
-		stdout.WriteString(c.ends(ref, "stdout", part))
-		stderr.WriteString(c.ends(ref, "stderr", part))
-	}
-	return stdout.String() + "\n" + stderr.String(), err
+	return attempts, err
+}
+
+// outputStream is the stdout or the stderr of an attempt.
+type outputStream struct {
+	of   sweeps.AttemptRef
+	name string
+	size int64
 }
 
 // partSize returns how many bytes are read at each end of the streams of a trial's attempts. Together, they cost no more than a single
 // attempt with two long streams.
-func (c *Checks) partSize(attempts []sweeps.AttemptRef) int64 {
+func partSize(streams []outputStream) int64 {
 	const longest = 32 << 10
-	var sizes []int64
-	for _, ref := range attempts {
-		for _, stream := range []string{"stdout", "stderr"} {
-			size, _, _ := c.Logs.Written(ref, stream) // output that cannot be read has no numbers
-			sizes = append(sizes, size)
-		}
-	}
 	for part := int64(longest); ; part /= 2 {
 		var total int64
-		for _, size := range sizes {
-			total += min(size, 2*part)
+		for _, s := range streams {
+			total += min(s.size, 2*part)
 		}
 		if total <= 4*longest {
 			return part
@@ -194,14 +214,13 @@ func (c *Checks) partSize(attempts []sweeps.AttemptRef) int64 {
 }
 
 // ends returns the beginning and the end of a stream. The results of a training stand there.
-func (c *Checks) ends(of sweeps.AttemptRef, stream string, part int64) string {
-	size, _, _ := c.Logs.Written(of, stream) // output that cannot be read has no numbers
-	head, _ := c.Logs.Read(of, stream, 0, int(part))
-	if size <= int64(len(head)) {
+func (c *Checks) ends(s outputStream, part int64) string {
+	head, _ := c.Logs.Read(s.of, s.name, 0, int(part)) // output that cannot be read has no numbers
+	if s.size <= int64(len(head)) {
 		return string(head)
 	}
-	tail, _ := c.Logs.Read(of, stream, max(int64(len(head)), size-part), int(part))
-	if size > 2*part {
+	tail, _ := c.Logs.Read(s.of, s.name, max(int64(len(head)), s.size-part), int(part))
+	if s.size > 2*part {
 		head = append(head, '\n')
 	}
 	return strings.ToValidUTF8(string(head)+string(tail), "")

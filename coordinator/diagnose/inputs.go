@@ -45,7 +45,7 @@ func (c *Checks) checkInputs(sw *sweeps.Sweep, file *spec.Spec) inputAmbiguity {
 			continue
 		}
 		input := sweeps.Objective{Name: name, Goal: cmp.Or(sweeps.InferGoal(name), file.Objective.Goal)}
-		trials, err := c.firstOutputs(sw, input, false, texts)
+		trials, err := c.firstOutputs(sw, file, input, false, texts)
 		if err != nil { // the rest of the status does not depend on it
 			c.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 			return inputAmbiguity{}
