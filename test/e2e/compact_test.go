@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	coord "swath/coordinator"
 	"swath/coordinator/boltstore"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/internal/testutil"
 	"swath/sweeps"
@@ -31,11 +31,11 @@ func bigHome(t *testing.T) string {
 	sw := &sweeps.Sweep{ID: "s1", Name: "big", State: sweeps.SweepFinished, Source: []byte("method: grid\n")}
 	for first := int64(0); first < compactRows; first += 1000 {
 		c := dispatch.Changes{Sweeps: []*sweeps.Sweep{sw}}
-		var batches []coord.Batch
+		var batches []curves.Batch
 		for i := first; i < first+1000; i++ {
 			key := sweeps.TrialKey{Sweep: "s1", Index: i}
 			c.Trials = append(c.Trials, &sweeps.Trial{TrialKey: key, ID: sweeps.TrialID(newID(i)), State: sweeps.TrialFinished, Attempt: 1})
-			batches = append(batches, coord.Batch{Ref: sweeps.AttemptRef{TrialKey: key, Attempt: 1}, Points: []sweeps.Point{{Metric: "loss", Step: 1, Value: float64(i)}}})
+			batches = append(batches, curves.Batch{Ref: sweeps.AttemptRef{TrialKey: key, Attempt: 1}, Points: []sweeps.Point{{Metric: "loss", Step: 1, Value: float64(i)}}})
 		}
 		_, err := s.Metrics.Append(batches)
 		if err := errors.Join(err, s.State.Commit(c)); err != nil {

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"swath/cli"
-	core "swath/coordinator"
 	"swath/coordinator/boltstore"
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
 	"swath/test/harness"
@@ -49,7 +49,7 @@ func largeHome(t *testing.T, n int64, output map[int64]string) string {
 			sw.Reused = sw.Counts.Finished
 		}
 		changes, random := dispatch.Changes{Sweeps: []*sweeps.Sweep{sw}}, rand.New(rand.NewPCG(1, 2))
-		var series []core.Batch
+		var series []curves.Batch
 		for i := range n {
 			depth := 1 + i%3
 			trial := &sweeps.Trial{
@@ -73,7 +73,7 @@ func largeHome(t *testing.T, n int64, output map[int64]string) string {
 				trial.ReusedFrom.Sweep, trial.ReusedFrom.Index, trial.ReusedFrom.Attempt, trial.ReusedFrom.SweepName = "large", i, 1, "large"
 				continue
 			}
-			series = append(series, core.Batch{Ref: trial.Latest(), Points: points})
+			series = append(series, curves.Batch{Ref: trial.Latest(), Points: points})
 			if text, has := output[i]; has {
 				_, err := stores.Logs.Append(trial.Latest(), "stdout", 0, []byte(text))
 				must(err)
