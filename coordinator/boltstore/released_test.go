@@ -60,7 +60,7 @@ func TestReleasedHomes(t *testing.T) {
 				t.Errorf("the numbers of trials with checkpoints by sweep are %v, error %v", kept, err)
 			}
 			if _, ok := ids["tentative"]; ok { // since release 1d76eb96
-				checkVersion8(t, s.State, all)
+				checkNewerFields(t, s.State, all)
 			}
 			if by, err := s.State.Reusers(ids["finished"]); err != nil || !slices.Equal(by, []sweeps.SweepID{ids["reused"]}) {
 				t.Errorf("results were reused by %v, error %v", by, err)
@@ -72,8 +72,8 @@ func TestReleasedHomes(t *testing.T) {
 	}
 }
 
-// checkVersion8 checks the fields that only trial records of version 8 have, and the warning that was released with them.
-func checkVersion8(t *testing.T, store coordinator.Store, all []*sweeps.Sweep) {
+// checkNewerFields checks the fields that trial records gained in versions 8 and 11, and the warning that was released with version 8.
+func checkNewerFields(t *testing.T, store coordinator.Store, all []*sweeps.Sweep) {
 	t.Helper()
 	for _, sw := range all {
 		var first sweeps.Trial
@@ -88,6 +88,10 @@ func checkVersion8(t *testing.T, store coordinator.Store, all []*sweeps.Sweep) {
 		case "suggested":
 			if list := sweeps.ParseSuggestions(first.Suggested); len(list) != 1 || list[0].Name != "width" {
 				t.Errorf("the suggestions are %q, want one of width", first.Suggested)
+			}
+		case "replaced":
+			if len(first.Checkpoints) != 1 || first.Checkpoints[0].Pairing != sweeps.PairingReported {
+				t.Errorf("the checkpoints are %+v, want one that was reported with its value", first.Checkpoints)
 			}
 		case "resumed":
 			if len(sw.Warnings) != 1 || sw.Warnings[0].Kind != sweeps.WarnRestarted || sw.Warnings[0].Trial != 1 {

@@ -164,6 +164,50 @@ func TestReleasedHomeKeepsOutputsAndPrintedMetrics(t *testing.T) {
 	})
 }
 
+// Settings, final values and the files that a rerun has replaced keep their meaning after an upgrade, also for new attempts.
+func TestReleasedHomeKeepsSettingsFinalValuesAndReplacedFiles(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "configured") {
+			return // a release before ba2a8d1e
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		hasArtifacts := func(trial string, files map[string]string) {
+			t.Helper()
+			out := t.TempDir()
+			swath("artifacts", "get", trial, "--out", out)
+			for name, want := range files {
+				got, err := os.ReadFile(filepath.Join(out, name))
+				if string(got) != want {
+					t.Errorf("%s of %s has %q, want %q; error %v", name, trial, got, want, err)
+				}
+			}
+		}
+		swath("explain", "replaced/0").Stdout(t, "replaced the result of attempt 1, loss 0.8;")
+		for _, trial := range []string{"configured/1", "tested/1", "replaced/0"} {
+			swath("rerun", trial, "--yes")
+		}
+
+		// The second digit is the attempt.
+		swath("results", "configured", "--columns", "index,loss", "--format", "csv").Stdout(t, "0,0.11\n1,0.22\n")
+		hasArtifacts("configured/0", map[string]string{"configured.ini": "rate=1\nwidth=4\n"})
+		hasArtifacts("replaced/0", map[string]string{
+			"replaced/1/checkpoint/state": "model of attempt 1\n", "replaced/1/plot": "plot of attempt 1\n",
+			"replaced/2/checkpoint/state": "model of attempt 2\n", "replaced/2/plot": "plot of attempt 2\n",
+			"plot": "plot of attempt 3\n",
+		})
+
+		if err := os.RemoveAll(filepath.Join(home, "logs")); err != nil { // the final values must not be parsed again
+			t.Fatal(err)
+		}
+		swath("results", "tested", "--columns", "index,attempts,loss,final_loss,test_loss", "--format", "csv").
+			Stdout(t, "0,1,0.51,0.45,0.4\n1,2,0.52,0.25,0.2\n")
+	})
+}
+
 // What a program reads and what a trainer is given is as the release had it: the keys of JSON and
 // CSV, the trials and command lines that a sweep file means, the variables and the report.
 func TestReleasedPrograms(t *testing.T) {

@@ -7,11 +7,12 @@ here=$(cd "$(dirname "$0")" && pwd)
 to=$here/$2
 work=/tmp/swath-home # a path that says nothing of the machine
 rm -rf "$work"
-mkdir "$work" "$work/one" "$work/shared" "$work/project"
+mkdir "$work" "$work/one" "$work/shared" "$work/project" "$work/settings"
 swath=$work/swath # the home records the program's path
 cp "$1" "$swath"
 cp "$here"/sweeps/*.yaml "$work"
 cp "$here"/sweeps/private.* "$work/project"
+cp "$here"/sweeps/configured.* "$work/settings"
 cd "$work"
 export SWATH_HOME=$work/home PATH=/usr/bin:/bin HOME=$work
 echo "name: desk" >swath.yaml # the worker of a run; it would have the name of the machine
@@ -46,7 +47,7 @@ SWATH_COORDINATOR=$(cat home/coordinator.addr)
 export SWATH_COORDINATOR
 "$swath" worker --home one --name one --slots 2 --gpus none >>log 2>&1 &
 worker=$!
-for name in finished failed reused settled resumed suggested compared derived final unclear; do
+for name in finished failed reused settled resumed suggested compared derived final unclear tested replaced; do
 	"$swath" submit $name.yaml
 	"$swath" watch $name >>log 2>&1 || true
 done
@@ -55,6 +56,10 @@ for name in private edited; do
 	"$swath" watch $name >>log 2>&1
 	sed -i 's/^last=0.2$/last=0.15/' project/private.sh
 done
+"$swath" rerun replaced/0 --yes
+"$swath" watch replaced >>log 2>&1
+(cd settings && "$swath" submit configured.yaml)
+"$swath" watch configured >>log 2>&1
 "$swath" submit cancelled.yaml
 await '"running":2' "$swath" status cancelled --json
 "$swath" cancel cancelled
@@ -107,18 +112,14 @@ rm -f home/worker/0/{keeper.log,keeper.sock,machine.json} home/coordinator.machi
 mkdir -p "$to"
 tar --create --sort=name --owner=0 --group=0 --numeric-owner home shared | gzip -9n >"$to/home.tar.gz"
 rm -rf shared # the tests unpack it at another path, so the answers must not depend on it
-rm -r project # the source text must come from the home
+rm -r project settings # the source text must come from the home
 ask() {
 	echo "$ swath $*"
-	"$swath" "$@" 2>&1
-}
-ask_stdout() { # for a command that prints notes beside its JSON
-	echo "$ swath $*"
-	"$swath" "$@" 2>>log
+	if [[ $1 == logs ]]; then "$swath" "$@" 2>&1; else "$swath" "$@" 2>>log; fi # notes and warnings are no part of JSON or CSV
 }
 {
 	ask ls --json
-	for name in finished failed reused settled resumed suggested compared derived private edited final unclear cancelled paused tentative shared resting interrupted; do
+	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured cancelled paused tentative shared resting interrupted; do
 		ask status $name --json
 		ask results $name --format json
 		ask results $name --format csv
@@ -130,14 +131,19 @@ ask_stdout() { # for a command that prints notes beside its JSON
 	ask compare compared --json
 	ask best compared --json
 	ask best derived --json
-	ask_stdout checkpoints get private/best --out NEW_DIR --json
+	ask checkpoints get private/best --out NEW_DIR --json
 	ask results private --columns index,loss,accuracy --format csv
 	ask series private --metric accuracy --format json
-	ask_stdout compare private edited --json
+	ask compare private edited --json
 	ask series final --metric val_loss --format json
 	ask series final --metric val_acc --format json
 	ask results final --columns index,val_loss,val_acc --format csv
 	ask best final --json
+	ask results tested --columns index,loss,final_loss,test_loss --format csv
+	ask best tested --json
+	ask artifacts replaced --json
+	ask artifacts get replaced/0 --out NEW_DIR --json
+	ask artifacts configured --json
 	ask logs final/1
 	ask logs failed/1 --attempt 1
 	ask logs failed/1
