@@ -266,11 +266,6 @@ func (r *run) checkRemoval() {
 	r.whileWaiting = func() {}
 	r.must("rm s --yes")
 	r.must("rm copy --yes")
-	if r.rollout.workers { // on a full disk, release 59b84696 sets views aside for the user to delete
-		for _, dir := range r.workerFiles("views/.kept") {
-			r.check(os.RemoveAll(dir))
-		}
-	}
 	// The coordinator keeps the .part file of an interrupted upload for a day, so the pattern matches only digests.
 	stored := filepath.Join(r.coordinator.home, "checkpoints", strings.Repeat("[0-9a-f]", 64))
 	// Workers delete their files in the background, so they must keep running until then.

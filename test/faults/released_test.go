@@ -12,7 +12,6 @@ type rollout struct {
 	binary  string
 	starts  map[string]int  // by node, how many more starts use the release
 	running map[string]bool // the nodes whose last start used the release
-	workers bool            // they begin with the release
 }
 
 // drawRollout starts the coordinator, the workers or all of them from the release, depending on the seed.
@@ -22,7 +21,6 @@ func drawRollout(seed uint64, binary string) *rollout {
 	for _, name := range [][]string{{"coordinator"}, {"w1", "w2"}, {"coordinator", "w1", "w2"}}[seed%3] {
 		o.starts[name] = 1 + rng.IntN(3)
 	}
-	o.workers = o.starts["w1"] > 0
 	return o
 }
 
