@@ -48,6 +48,8 @@ type node struct {
 	name    string
 	machine string // a directory that contains home
 	home    string
+	isJob   bool   // it starts as the worker of a job
+	listed  string // the name of a worker since its last start
 	cmd     *exec.Cmd
 	exited  chan struct{}
 }
@@ -109,6 +111,12 @@ func newCluster(t *testing.T, seed uint64, l layout, p programs) *cluster {
 
 func (c *cluster) path(names ...string) string { return filepath.Join(c.dir, filepath.Join(names...)) }
 
+func (c *cluster) glob(pattern string) []string {
+	paths, err := filepath.Glob(pattern)
+	c.check(err)
+	return paths
+}
+
 func (c *cluster) nodes() []*node { return append([]*node{c.coordinator}, c.workers...) }
 
 func (c *cluster) check(err error) {
@@ -167,7 +175,11 @@ func (c *cluster) start(n *node) {
 		return
 	}
 	if n != c.coordinator {
-		c.launch(n, "worker", "--name", n.name, "--coordinator", c.address, "--slots", "1", "--gpus", "none", "--checkpoint-every", "300ms", "--grace", "2s")
+		n.listed = n.name
+		if n.isJob { // the coordinator may still be collecting under the previous job's name
+			n.listed = fmt.Sprintf("%s-job%d", n.name, len(c.history))
+		}
+		c.launch(n, "worker", "--name", n.listed, "--coordinator", c.address, "--slots", "1", "--gpus", "none", "--checkpoint-every", "300ms", "--grace", "2s")
 		return
 	}
 	// The coordinator may refuse to start on a full disk.
@@ -179,6 +191,7 @@ func (c *cluster) start(n *node) {
 func (c *cluster) startCoordinator() (ready bool) {
 	n := c.coordinator
 	from := len(c.log(n))
+	c.linkLauncherHome()
 	c.launch(n, "coordinator", "--listen", c.address, "--http", "off", "--lease", "4s")
 	c.until("the coordinator to start", func() bool {
 		ready = bytes.Contains(c.log(n)[from:], []byte("coordinator ready at"))
@@ -197,6 +210,9 @@ func (c *cluster) launch(n *node, args ...string) {
 	cmd := c.command(context.Background(), n.name, append(args, "--home", n.home, "--verbose")...)
 	c.note("start %s (%s)", n.name, filepath.Base(cmd.Path))
 	cmd.Env = slices.Concat(cmd.Env, c.env, []string{marker(n.machine)})
+	if n.isJob {
+		cmd.Env = append(cmd.Env, c.jobEnv()...)
+	}
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // a test that times out runs no cleanup
 	c.check(cmd.Start())
@@ -256,7 +272,7 @@ func (c *cluster) heal() {
 		type worker struct{ Name, State string }
 		listed := parseLines[worker](c, c.query("workers --json"))
 		for _, n := range c.workers {
-			if !slices.ContainsFunc(listed, func(w worker) bool { return w.Name == n.name && w.State != "away" }) {
+			if !slices.ContainsFunc(listed, func(w worker) bool { return w.Name == n.listed && w.State != "away" }) {
 				return false
 			}
 		}

@@ -19,13 +19,20 @@ import (
 	"swath/internal/sharedstore"
 )
 
-// copies returns the intact checkpoints on all machines. The workers come first, so that a checkpoint that is uploaded and then
-// deleted during the search is found in one of the two places.
+// copies returns the intact checkpoints on all machines. It searches in the order in which they move, so that a checkpoint that is
+// copied and then deleted during the search is found in one of the two places.
 func (c *cluster) copies() (found []checkpoint) {
 	for _, w := range c.workers {
 		found = append(found, copiesBelow(w.home)...)
 	}
-	return slices.Concat(found, storedCopies(c.coordinator.home, func(string) bool { return true }), c.sharedCopies())
+	return slices.Concat(found, c.handedOverCopies(), storedCopies(c.coordinator.home, func(string) bool { return true }), c.sharedCopies())
+}
+
+func (c *cluster) handedOverCopies() (found []checkpoint) {
+	for _, dir := range c.handovers() {
+		found = append(found, copiesBelow(dir)...)
+	}
+	return found
 }
 
 // sharedCopies returns the checkpoints on shared storage that the coordinator's home refers to. Any other file there is of no use.

@@ -266,6 +266,7 @@ func (r *run) checkRemoval() {
 	r.whileWaiting = func() {}
 	r.must("rm s --yes")
 	r.must("rm copy --yes")
+	r.checkHandoversAreRemoved()
 	// The coordinator keeps the .part file of an interrupted upload for a day, so the pattern matches only digests.
 	stored := filepath.Join(r.coordinator.home, "checkpoints", strings.Repeat("[0-9a-f]", 64))
 	// Workers delete their files in the background, so they must keep running until then.
@@ -280,17 +281,11 @@ func (r *run) checkRemoval() {
 	for _, n := range r.nodes() {
 		r.until("the processes on the machine of "+n.name+" to exit", func() bool { return len(harness.ProcessesOf(r.t, marker(n.machine))) == 0 })
 	}
-	left := slices.Concat(r.glob(stored), r.glob(r.path("tmp", "*")),
+	left := slices.Concat(r.glob(stored), r.glob(r.path("tmp", "*")), r.glob(filepath.Join(r.coordinator.home, "worker", ".incoming", "*")),
 		r.workerFiles("trials/*", "views/*", "*/unsent/*", "*/cached/*", "*/attempts/*", "*/checkpoints/*"))
 	if len(left) > 0 {
 		r.t.Errorf("files remain: %v", left)
 	}
-}
-
-func (r *run) glob(pattern string) []string {
-	paths, err := filepath.Glob(pattern)
-	r.check(err)
-	return paths
 }
 
 func (r *run) workerFiles(patterns ...string) (paths []string) {

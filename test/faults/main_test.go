@@ -4,7 +4,7 @@
 // that every result is right. A seed fixes the sweep and the faults, but not their timing.
 //
 // The training script records its completed saves in a ledger. After each step, the newest checkpoint of every unfinished trial, and the
-// best model, must exist with the right bytes on the coordinator or on a worker. A checkpoint may disappear only if:
+// best model, must exist with the right bytes on the coordinator, on a worker, or in a job's handover. A checkpoint may disappear only if:
 //
 //   - The script, or a later attempt, has saved another one.
 //   - Its trial has finished, and a better trial has replaced its model.
@@ -18,6 +18,7 @@
 //	output_test.go     misleading and long output, which must not change a curve
 //	cluster_test.go    the processes, their disks, and commands
 //	faults_test.go     the faults and the user's commands
+//	job_test.go        a scheduler's job, which hands its files over when it ends during an outage
 //	copies_test.go     finds the copies of checkpoints on disk
 //	retention_test.go  the check after each step: which checkpoints must still exist
 //	released_test.go   upgrades from a released version during the run
@@ -82,14 +83,15 @@ func play(t *testing.T, seed uint64) {
 	sw := drawSweep(seed, rng)
 	layout := layout{sharedHome: rng.IntN(4) == 0, smallDisks: rng.IntN(2) == 0}
 	layout.sharedBy = []string{"", "workers", "", "coordinator"}[seed%4]
+	job := drawJob(seed)
 	upgrade, flags := &rollout{}, ""
 	if *faultReleased != "" {
-		upgrade, flags = drawRollout(seed, *faultReleased), " -fault.released "+*faultReleased
+		upgrade, flags = drawRollout(seed, *faultReleased, job), " -fault.released "+*faultReleased
 		t.Logf("starts with the released binary: %v", upgrade.starts)
 	}
 	sw.output = drawOutput(seed, upgrade)
 	sw.configured = seed%3 == 1 && len(upgrade.starts) == 0
-	t.Logf("kind %s, style %s, private %t, %+v, %+v", sw.kind, sw.style, sw.private, sw.output, layout)
+	t.Logf("kind %s, style %s, private %t, %+v, %+v, job %s", sw.kind, sw.style, sw.private, sw.output, layout, job)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("repeat with: go test -tags system ./test/faults -fault.first %d -fault.count 1 -fault.steps %d%s", seed, *faultSteps, flags)
@@ -101,10 +103,12 @@ func play(t *testing.T, seed uint64) {
 		r.limitLogs()
 	}
 	r.writeSweep()
-	r.heal()
-	r.must("submit s.json")
-	r.until("the first save", func() bool { return len(r.ledger().saves) > 0 })
-	for range *faultSteps {
+	r.submitToJob(job)
+	for i := range *faultSteps {
+		if job.stays && i == *faultSteps/3 { // early, because few trials are left at the end
+			r.apply(job.last)
+			r.checkRetention()
+		}
 		r.apply(drawStep(rng, layout))
 		r.checkRetention()
 	}

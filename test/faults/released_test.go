@@ -15,11 +15,14 @@ type rollout struct {
 }
 
 // drawRollout starts the coordinator, the workers or all of them from the release, depending on the seed.
-func drawRollout(seed uint64, binary string) *rollout {
+func drawRollout(seed uint64, binary string, j job) *rollout {
 	rng := rand.New(rand.NewPCG(seed, 1)) // a separate stream leaves the seed's faults unchanged
 	o := &rollout{binary: binary, starts: map[string]int{}, running: map[string]bool{}}
 	for _, name := range [][]string{{"coordinator"}, {"w1", "w2"}, {"coordinator", "w1", "w2"}}[seed%3] {
 		o.starts[name] = 1 + rng.IntN(3)
+		if name == "coordinator" || name == j.node() {
+			o.starts[name]++ // the end of the first job restarts these before any other fault
+		}
 	}
 	return o
 }

@@ -95,6 +95,7 @@ elif [ -e "$dir/last" ] || [ -e "$dir/epoch2" ] || [ -e "$dir/epoch3" ]; then
 fi
 ledger started "$state"
 echo scratch >"${TMPDIR:?}/scratch"
+while [ -e "$LEDGER.hold" ]; do sleep 0.05; done # the test stops the coordinator before the first save
 
 while [ "$epoch" -lt "$epochs" ]; do
 	epoch=$((epoch + 1))
