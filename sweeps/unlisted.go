@@ -25,6 +25,7 @@ type PrintedCurve struct {
 	Lines  []PrintedLine // only of the objective
 	// BeforeObjective says that its only value precedes all values of the objective on its stream.
 	BeforeObjective bool
+	Counted         bool // as in [PrintedForm]
 }
 
 // PrintedLine is a point, and where it was printed.

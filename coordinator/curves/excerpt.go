@@ -12,10 +12,11 @@ import (
 // These limits, in bytes, keep what a query reads for the checks of a sweep below 5 MB. Package diagnose reads up to 2.5 MiB of that.
 // A survey samples frequent lines, so it can afford longer excerpts than a parser.
 const (
-	parsedExcerpt   = 64 << 10
-	surveyedExcerpt = 512 << 10
-	parserBudget    = 1 << 20   // for all trials of a sweep
-	surveyBudget    = 640 << 10 // for all attempts of the winner
+	parsedExcerpt  = 64 << 10
+	catalogExcerpt = 256 << 10
+	winnerExcerpt  = 1280 << 10 // for all attempts of the winner
+	parserBudget   = 640 << 10  // for all trials of a sweep
+	maxHead        = 64 << 10
 )
 
 // gap is the middle of a stream, which an excerpt omits.
@@ -24,6 +25,16 @@ type gap struct{ offset, size int64 }
 // isCut reports whether the output is an excerpt that omits something.
 func (o *recordedOutput) isCut() bool { return o.gaps != [2]gap{} }
 
+// tails returns the part of each stream after its gap, in which no line is missing.
+func (o *recordedOutput) tails() *recordedOutput {
+	var tails recordedOutput
+	for i, text := range o.text {
+		tails.text[i] = text[o.gaps[i].offset:]
+		tails.gaps[i].size = o.gaps[i].offset + o.gaps[i].size
+	}
+	return &tails
+}
+
 // readExcerpt returns at most limit bytes of an attempt's output. It keeps the ends of long streams, because scripts print their
 // settings first and their final values last.
 func (c *Curves) readExcerpt(ref sweeps.AttemptRef, limit int64) (*recordedOutput, error) {
@@ -31,8 +42,9 @@ func (c *Curves) readExcerpt(ref sweeps.AttemptRef, limit int64) (*recordedOutpu
 	sizes := c.streamSizes(ref)
 	for i, stream := range outputStreams {
 		share := min(sizes[i], max(limit/2, limit-sizes[1-i]))
-		tailSize := share - share/2
-		head, headErr := c.logs.Read(ref, stream, 0, int(share/2))
+		headSize := min(share/2, maxHead)
+		tailSize := share - headSize
+		head, headErr := c.logs.Read(ref, stream, 0, int(headSize))
 		tail, tailErr := c.logs.Read(ref, stream, sizes[i]-tailSize, int(tailSize))
 		if err := cmp.Or(headErr, tailErr); err != nil {
 			return nil, fmt.Errorf("read the output of %s: %w", ref, err)
@@ -72,12 +84,12 @@ func (r *excerptReader) read(ref sweeps.AttemptRef, limit int64) (*recordedOutpu
 
 // surveyExcerpt finds the metrics in an excerpt. Only the objective has the unit of its sweep, because the units of the others would
 // take the whole output of the first trial.
-func (v View) surveyExcerpt(id sweeps.SweepID, o *recordedOutput, step int64) ([]sweeps.PrintedCurve, error) {
+func (v View) surveyExcerpt(id sweeps.SweepID, rules []sweeps.MetricRule, o *recordedOutput, step int64) ([]sweeps.PrintedCurve, error) {
 	units := map[string]string{}
 	if sw, err := v.c.store.Sweep(string(id)); err == nil && sw.Unit != "" {
 		units[v.file.ReadObjective()] = sw.Unit
 	}
-	return v.surveyOutput(id, o, step, units)
+	return v.c.surveyOutput(rules, o, step, units)
 }
 
 // parseExcerpt applies rules to an excerpt of a sweep's output. Like surveyExcerpt, it knows only the unit of the objective.

@@ -17,12 +17,15 @@ func (w *winnerCheck) compareReadings() (sweeps.Warnings, error) {
 	if !w.file.Counting(objective).Best() {
 		return nil, nil
 	}
-	own, err := w.currentReading(w.best)
+	own, err := w.winnerReading()
 	if err != nil || (own.series == nil && own.isChecked) {
 		return nil, err
 	}
 	fix := fmt.Sprintf("`swath reread %s` ranks by the curve without final test scores", command.Quoted(w.sweep.Name))
 	if !own.isChecked {
+		if other, err := w.otherWinner(w.withoutLastValue); other == nil {
+			return nil, err
+		}
 		return sweeps.Warnings{{
 			Kind: sweeps.WarnUnchecked, Trial: sweeps.WholeSweep, Fix: fix,
 			Problem: fmt.Sprintf("an older version of swath started this sweep, and may have read a final test score as the winner's %s; "+
@@ -33,7 +36,7 @@ func (w *winnerCheck) compareReadings() (sweeps.Warnings, error) {
 	other, err := w.otherWinner(func(t *sweeps.Trial) (_ sweeps.Summary, err error) {
 		reading := own
 		if t.Index != w.best.Index {
-			reading, err = w.currentReading(t)
+			reading, err = w.rivalReading(t)
 		}
 		allChecked = allChecked && reading.isChecked
 		if reading.series == nil {
@@ -60,50 +63,96 @@ type reading struct {
 	isChecked bool           // false if the excerpt cannot show whether the result is a final value
 }
 
-// currentReading reads the end of a trial's objective again from an excerpt.
-func (w *winnerCheck) currentReading(t *sweeps.Trial) (reading, error) {
-	ref, objective := t.Latest(), w.file.Objective
-	recorded, err := w.c.recordedSeries(ref, objective.Name)
+// recordedCurve returns the recorded series of a trial's objective, and how many values follow its result.
+func (w *winnerCheck) recordedCurve(t *sweeps.Trial) (series []sweeps.Point, later int, err error) {
+	objective := w.file.Objective
+	series, err = w.c.recordedSeries(t.Latest(), objective.Name)
+	result, _ := t.Metrics[objective.Name].Best(objective.Goal)
+	return series, len(series) - 1 - slices.IndexFunc(series, func(p sweeps.Point) bool { return p.Value == result }), err
+}
+
+// winnerReading reads the end of the winner's curve again. If a short excerpt does not show it, a survey of a longer one may.
+func (w *winnerCheck) winnerReading() (reading, error) {
+	recorded, later, err := w.recordedCurve(w.best)
 	if err != nil || len(recorded) == 0 {
 		return reading{isChecked: true}, err
 	}
-	result, _ := t.Metrics[objective.Name].Best(objective.Goal)
-	firstPlace := slices.IndexFunc(recorded, func(p sweeps.Point) bool { return p.Value == result })
-	mayBeFinal := firstPlace >= len(recorded)-maxFinalValues
-	if !mayBeFinal && t.Index != w.best.Index {
-		return reading{isChecked: true}, nil
+	found, err := w.parsedReading(w.best, recorded)
+	if err != nil || found.isChecked {
+		return found, err
 	}
-	o, err := w.parser.read(ref, parsedExcerpt)
+	survey, err := w.surveyOnce(w.best.Latest())
+	if err != nil {
+		return found, err
+	}
+	isSample := len(curveOf(survey.curves, w.file.Objective.Name).Points) >= longCurve // a sample has no final values
+	if !isSample {
+		found, err = w.compareSeries(w.best, recorded, survey.output, func(o *recordedOutput, rules []sweeps.MetricRule) (parsedOutput, error) {
+			curves, err := w.surveyExcerpt(w.sweep.ID, rules, o, 0)
+			name := w.file.Objective.Name
+			curve := curveOf(curves, name)
+			return parsedOutput{series: curveSet{name: curve.Points}, forms: map[string]sweeps.PrintedForm{name: {Counted: curve.Counted}}}, err
+		})
+	}
+	found.isChecked = found.isChecked || later > 0
+	return found, err
+}
+
+// rivalReading reads the end of another trial's curve again, if its result lies there.
+func (w *winnerCheck) rivalReading(t *sweeps.Trial) (reading, error) {
+	recorded, later, err := w.recordedCurve(t)
+	if err != nil || len(recorded) == 0 || later >= maxFinalValues {
+		return reading{isChecked: true}, err
+	}
+	return w.parsedReading(t, recorded)
+}
+
+func (w *winnerCheck) parsedReading(t *sweeps.Trial, recorded []sweeps.Point) (reading, error) {
+	o, err := w.parser.read(t.Latest(), parsedExcerpt)
 	if err != nil {
 		return reading{}, err
 	}
-	var old []sweeps.Point
-	corrected, _, err := w.c.correctedSeries(ref, func(withFinalValues bool) (parsedOutput, error) {
-		found, err := w.c.parseExcerpt(w.sweep, objective.Name, o, sweeps.WithFinalValues(w.rules[:1], withFinalValues))
-		if !withFinalValues {
-			old = found.series[objective.Name]
-		}
-		return found, err
+	return w.compareSeries(t, recorded, o, func(o *recordedOutput, rules []sweeps.MetricRule) (parsedOutput, error) {
+		return w.c.parseExcerpt(w.sweep, w.file.Objective.Name, o, rules)
 	})
-	if o.isCut() && !showsEndOfCurve(old, recorded) {
-		return reading{isChecked: !mayBeFinal}, err
-	}
-	return reading{series: corrected[objective.Name], isChecked: true}, err
 }
 
-// showsEndOfCurve reports whether the values of an excerpt include the end of a recorded series, from a point on that is no final value.
-func showsEndOfCurve(excerpt, recorded []sweeps.Point) bool {
-	for n := 1; n <= min(len(excerpt), len(recorded)); n++ {
-		i := len(recorded) - n
-		shown := excerpt[len(excerpt)-n]
-		if !sameValue(shown, recorded[i]) {
+// compareSeries applies the old and the current reading to the end of a trial's output, with a function that parses it.
+func (w *winnerCheck) compareSeries(t *sweeps.Trial, recorded []sweeps.Point, o *recordedOutput,
+	parse func(*recordedOutput, []sweeps.MetricRule) (parsedOutput, error),
+) (reading, error) {
+	objective, end := w.file.Objective.Name, o.tails()
+	old, err := parse(end, sweeps.WithFinalValues(w.rules[:1], false))
+	if err != nil {
+		return reading{}, err
+	}
+	current, err := parse(end, sweeps.WithFinalValues(w.rules[:1], true))
+	if err != nil {
+		return reading{}, err
+	}
+	corrected, _, err := w.c.correctedSeries(t.Latest(), old, current)
+	found := reading{series: corrected[objective], isChecked: true}
+	if o.isCut() && !showsEndOfCurve(old.series[objective], recorded, old.forms[objective].Counted, found.series != nil) {
+		return reading{}, err
+	}
+	return found, err
+}
+
+// showsEndOfCurve reports whether the values at the end of an output include enough of a recorded series to tell its final values.
+// isCounted says that the last value has no step of its own, and hasFinalValues that the parser has found some.
+func showsEndOfCurve(shown, recorded []sweeps.Point, isCounted, hasFinalValues bool) bool {
+	for n := 1; n <= min(len(shown), len(recorded)); n++ {
+		i, p := len(recorded)-n, shown[len(shown)-n]
+		if !sameValue(p, recorded[i]) {
 			return false
 		}
 		if i == 0 || n > maxFinalValues {
 			return true
 		}
-		// Steps that only count values are lower in an excerpt. So this step was printed, and the training has advanced to it.
-		if shown.Step == recorded[i].Step && recorded[i].Step > recorded[i-1].Step {
+		// Steps that only count values are lower in an excerpt, so an equal step stems from a printed one.
+		hasAdvanced := p.Step == recorded[i].Step && recorded[i].Step > recorded[i-1].Step
+		endsOnCurve := n == 1 && !isCounted // otherwise, a parser that has seen only one step may take final values for points
+		if hasAdvanced && (endsOnCurve || hasFinalValues) {
 			return true
 		}
 	}

@@ -43,28 +43,40 @@ func TestThePrintedLineHasTheResult(t *testing.T) {
 
 func TestALineIsQuotedFromTheEndOfAnExcerpt(t *testing.T) {
 	f := newFixture(t, true, "")
-	f.record(training(filler(400), 0.5, 0.6, 0.8), false)
+	f.record(training(filler(800), 0.5, 0.6, 0.8), false)
 	if line := f.CheckWinner(f.sweep, f.file).Line; line == nil || line.Line != "epoch=3 acc=0.8" {
 		t.Errorf("the printed line is %+v", line)
 	}
 }
 
 func TestAReleasedSweepIsCheckedFromExcerpts(t *testing.T) {
-	long, test := filler(100), "acc=0.95\n"
+	long, huge, test := filler(100), filler(1500), "acc=0.95\n"
+	// headed has the epoch only at its beginning.
+	headed := func(between string, scores ...float64) (text string) {
+		for i, score := range scores {
+			text += fmt.Sprintf("Epoch %d/%d\n%sacc=%g\n", i+1, len(scores), between, score)
+		}
+		return text
+	}
 	for name, c := range map[string]struct {
 		winner string
 		kind   sweeps.WarningKind
 		text   string
 	}{
 		"a short log with a test score":   {training("", 0.1, 0.2, 0.3) + test, sweeps.WarnOldReading, "trial 0 would win"},
-		"long epochs with a test score":   {training(long, 0.1, 0.2, 0.3) + test, sweeps.WarnOldReading, "trial 0 would win"},
-		"a test score after a long gap":   {training(long, 0.1, 0.2, 0.3) + long + test, sweeps.WarnUnchecked, "not checked"},
-		"a gap without values":            {training("", 0.1, 0.2, 0.3) + long + test, sweeps.WarnOldReading, "trial 0 would win"},
-		"a test score in the gap":         {training(long, 0.1, 0.2, 0.3) + test + long, sweeps.WarnUnchecked, "not checked"},
-		"two final values after a gap":    {training(long, 0.1, 0.2, 0.3) + long + "acc=0.3\n" + test, sweeps.WarnUnchecked, "not checked"},
-		"long epochs and no test score":   {training(long, 0.1, 0.2, 0.9), "", ""},
-		"an early result before a gap":    {training(long, 0.9, 0.2, 0.3, 0.4) + long, "", ""},
-		"a single value after a long log": {long + test, "", ""},
+		"long epochs with a test score":   {training(huge, 0.1, 0.2, 0.3) + test, sweeps.WarnOldReading, "trial 0 would win"},
+		"headings with a test score":      {headed(filler(800), 0.1, 0.2, 0.3) + test, sweeps.WarnOldReading, "trial 0 would win"},
+		"a long test":                     {training(long, 0.1, 0.2, 0.3) + long + test, sweeps.WarnOldReading, "trial 0 would win"},
+		"two final values":                {training(long, 0.1, 0.2, 0.3) + long + test + "acc=0.3\n", sweeps.WarnOldReading, "trial 0 would win"},
+		"a test score after the gap":      {training(long, 0.1, 0.2, 0.3) + huge + test, sweeps.WarnUnchecked, "not checked"},
+		"a test score in the gap":         {training(long, 0.1, 0.2, 0.3) + test + huge, sweeps.WarnUnchecked, "not checked"},
+		"long epochs and no test score":   {training(huge, 0.1, 0.2, 0.9), "", ""},
+		"headings and no test score":      {headed(filler(800), 0.1, 0.2, 0.9), "", ""},
+		"a gap before the last value":     {strings.Repeat("acc=0.1\n", 5) + huge + test, sweeps.WarnUnchecked, "not checked"},
+		"steps and a test score":          {huge + "step=50 acc=0.1\n" + huge + "step=100 acc=0.2\n" + test, sweeps.WarnUnchecked, "not checked"},
+		"a winner at every epoch":         {headed(huge, 0.7, 0.8, 0.9), "", ""},
+		"an earlier result":               {headed(huge, 0.1, 0.9, 0.3), "", ""},
+		"a single value after a long log": {huge + test, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, true, "")
@@ -88,7 +100,7 @@ func TestASurplusValueInALongLog(t *testing.T) {
 	output := func(scores ...float64) string {
 		var text strings.Builder
 		for i, score := range scores[:3] {
-			fmt.Fprintf(&text, "%sacc=%g\nepoch %d done\n", filler(300), score, i+1)
+			fmt.Fprintf(&text, "%sacc=%g\nepoch %d done\n", filler(500), score, i+1)
 		}
 		return text.String() + fmt.Sprintf("acc=%g\n", scores[3])
 	}

@@ -46,7 +46,7 @@ func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.Readings {
 	}) {
 		return nil
 	}
-	trials, err := c.firstOutputs(sw, file, metric, len(file.Limits) > 0 || len(file.Objectives()) > 1, map[int64]string{})
+	trials, err := c.firstOutputs(sw, file, metric, len(file.Limits) > 0 || len(file.Objectives()) > 1, map[int64]objective.Trial{})
 	if err != nil { // the rest of the status does not depend on it
 		c.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
@@ -71,7 +71,7 @@ const MaxComparedOutputs = 20
 
 // firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
 // texts keeps the outputs by index, so that a caller with several metrics reads each only once.
-func (c *Checks) firstOutputs(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.Objective, selectsStep bool, texts map[int64]string) (trials []objective.Trial, err error) {
+func (c *Checks) firstOutputs(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.Objective, selectsStep bool, texts map[int64]objective.Trial) (trials []objective.Trial, err error) {
 	isLegacy := !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
 	for index, err := range c.sampleFinished(sw) {
 		if err != nil {
@@ -91,8 +91,8 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.O
 				return nil, err
 			}
 		}
-		text := texts[index]
-		if len(text) == 1 {
+		trial := texts[index]
+		if len(trial.Text) == 1 {
 			continue
 		}
 		recorded, summaries := math.NaN(), t.Metrics
@@ -104,7 +104,10 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.O
 		if values, has := summaries[metric.Name]; has {
 			recorded, _ = values.Best(metric.Goal)
 		}
-		if trials = append(trials, objective.Trial{Index: t.Index, Recorded: recorded, Text: text, Legacy: isLegacy}); len(trials) == MaxComparedOutputs {
+		trial.Index, trial.Recorded = t.Index, recorded
+		trial.Legacy = isLegacy
+		trials = append(trials, trial)
+		if len(trials) == MaxComparedOutputs {
 			break
 		}
 	}
@@ -156,10 +159,10 @@ func (c *Checks) sampleFinished(sw *sweeps.Sweep) iter.Seq2[int64, error] {
 }
 
 // outputOf returns the ends of a trial's streams. If the trial resumed or continued another one, its curve begins in the output of earlier attempts.
-func (c *Checks) outputOf(t *sweeps.Trial, file *spec.Spec) (string, error) {
+func (c *Checks) outputOf(t *sweeps.Trial, file *spec.Spec) (objective.Trial, error) {
 	attempts, err := c.trainingOf(t, file)
 	if err != nil {
-		return "", err
+		return objective.Trial{}, err
 	}
 	var streams []outputStream
 	for _, ref := range attempts[max(0, len(attempts)-MaxComparedOutputs):] {
@@ -174,7 +177,8 @@ func (c *Checks) outputOf(t *sweeps.Trial, file *spec.Spec) (string, error) {
 	for _, s := range streams {
 		texts[s.name] += c.ends(s, part)
 	}
-	return texts["stdout"] + "\n" + texts["stderr"], nil
+	isCut := slices.ContainsFunc(streams, func(s outputStream) bool { return s.size > 2*part })
+	return objective.Trial{Text: texts["stdout"] + "\n" + texts["stderr"], IsCut: isCut}, nil
 }
 
 // trainingOf returns the attempts that may have printed a trial's curve, the earliest first.

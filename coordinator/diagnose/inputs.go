@@ -34,7 +34,7 @@ func (c *Checks) checkInputs(sw *sweeps.Sweep, file *spec.Spec) inputAmbiguity {
 		return known
 	}
 	known = inputAmbiguity{trials: finished}
-	texts := map[int64]string{}
+	texts := map[int64]objective.Trial{}
 	for _, name := range file.Inputs(file.Objective.Name) {
 		if from := sw.MetricSource; name == from.Metric && (from.Values > 0 && from.Line == "" || from.Logger != "") { // it is not read from the output
 			continue

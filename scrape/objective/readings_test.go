@@ -253,3 +253,16 @@ func TestASummaryThatTheWinnerLacksIsNoCandidate(t *testing.T) {
 		t.Errorf("the candidates are %+v", list)
 	}
 }
+
+// The curve lies in the middle of long logs, whose ends have only the test scores.
+func TestACutOutputWithoutTheResultRaisesNoQuestion(t *testing.T) {
+	trials := func(isCut bool) []Trial {
+		return []Trial{{Index: 0, Recorded: 0.86, Text: "val_acc=0.94\n", IsCut: isCut}, {Index: 1, Recorded: 0.87, Text: "val_acc=0.93\n", IsCut: isCut}}
+	}
+	if got := Candidates("val_acc", sweeps.Maximize, trials(false)); len(got) == 0 {
+		t.Error("whole outputs that contradict the recorded values have no candidates")
+	}
+	if got := Candidates("val_acc", sweeps.Maximize, trials(true)); len(got) > 0 {
+		t.Errorf("cut outputs have the candidates %+v", got)
+	}
+}

@@ -226,8 +226,22 @@ type Trial struct {
 	Recorded float64 // the best recorded value of the objective; NaN if there is none
 	Text     string  // what the trial printed
 	Legacy   bool    // see [scrape.Rule]
+	IsCut    bool    // Text lacks the middle of the output
 
 	training string // Text without the final values
+}
+
+// hidesResult reports whether the recorded value may stand in the missing part of the text. Then no reading could agree with it.
+func (t Trial) hidesResult() bool {
+	if !t.IsCut || math.IsNaN(t.Recorded) {
+		return false
+	}
+	for _, line := range slices.Backward(strings.Split(t.Text, "\n")) {
+		if scrape.HasValue(line, t.Recorded, "") {
+			return false
+		}
+	}
+	return true
 }
 
 // Candidates returns the printed numbers that could be the objective, most likely first, if the choice among them changes the
@@ -244,6 +258,7 @@ func InputCandidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.R
 
 func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue bool) (list []sweeps.Reading) {
 	const most = 3
+	trials = slices.DeleteFunc(slices.Clone(trials), Trial.hidesResult)
 	if len(trials) == 0 {
 		return nil
 	}

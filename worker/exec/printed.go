@@ -226,6 +226,7 @@ func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader,
 		}
 		curve := sweeps.PrintedCurve{Metric: c.Metric, Unit: c.Source.Unit, Points: sweeps.ThinEvenly(points, step), Final: c.Final, Epochs: c.Epochs}
 		curve.BeforeObjective = c.ValuesAfter > 0
+		curve.Counted = len(points) > 0 && points[len(points)-1].Step != c.Source.Step
 		for i, at := range c.Places {
 			line := sweeps.PrintedLine{Point: points[i], Text: at.Line, Stream: string(Stderr), End: at.End}
 			if i < c.OnStdout {

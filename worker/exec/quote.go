@@ -16,10 +16,13 @@ func QuoteOutput(text string, offset, around int, value float64, unit string) (l
 	}
 	before, after := shownLines(text[:start]), shownLines(text[end:])
 	before, after = before[max(len(before)-around, 0):], after[:min(len(after), around)]
-	if offset < end { // otherwise only the line is known, and not which part of it
-		start = offset
-	}
 	line := quoteLine(text[start:end])
+	if start < offset && offset < end { // otherwise only the line is known, and not which part of it
+		line = quoteLine(text[offset:end])
+		if beginsInsideNumber := strings.IndexByte("0123456789.", text[offset-1]) >= 0; beginsInsideNumber {
+			line = "…" + line
+		}
+	}
 	if !scrape.HasValue(line, value, unit) {
 		return nil, 0
 	}
