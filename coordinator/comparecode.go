@@ -30,6 +30,12 @@ func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 	l, unread := c.specs.get(sw)
 	reusesAnyCode := unread == nil && len(l.spec.ReuseFrom) > 0
 	resumes := unread != nil || !l.spec.StartsOver
+	var pruner prunerHistory
+	if unread == nil {
+		if pruner, err = readPrunerHistory(c.store, sw.ID, l.spec); err != nil {
+			return h, err
+		}
+	}
 	var all []datedState
 	add := func(in sweeps.SweepID, s sweeps.CodeState, started time.Time) {
 		if s.Files != nil && err == nil {
@@ -42,11 +48,13 @@ func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 		if t.BuildsOnParent() {
 			h.continued[t.Index] = true
 		}
-		for _, a := range t.AllAttempts() {
+		attempts := t.AllAttempts()
+		for i, a := range attempts {
 			if a.Run == nil || t.Reused() && reusesAnyCode {
 				continue
 			}
 			s := stateOf(t, a, resumes)
+			s.Pruner = pruner.partOf(t, attempts, i)
 			if add(t.Latest().Sweep, s, a.Started); s.Use != sweeps.StateEvidence && s.Files != nil && s.Files.Mismatch != "" {
 				h.mismatch = a
 			}
@@ -173,25 +181,31 @@ func (c *Coordinator) mixedCodeWarnings(sw *sweeps.Sweep) (sweeps.Warnings, erro
 // describe returns a line for each kind of difference. If there is a lead, it precedes the subject of those that affect results.
 func (h codeHistory) describe(sweep string, found sweeps.CodeComparison, lead string) (list sweeps.Warnings) {
 	add := func(kind sweeps.WarningKind, subject string, o sweeps.Outdated) {
-		if len(o.Trials) == 0 {
+		all := slices.Sorted(slices.Values(slices.Concat(o.Trials, o.Stopped)))
+		if len(all) == 0 {
 			return
 		}
-		files, trials, ranges := "the code", "trial", indexRanges(o.Trials)
+		files, ranges := "the code", indexRanges(all)
 		if len(o.Files) > 0 {
 			files = plural.List(o.Files)
 		}
-		if len(o.Trials) > 1 {
-			trials += "s"
+		w := sweeps.Warning{Kind: kind, Trial: sweeps.WholeSweep, Problem: files + " changed"}
+		which := "the old " + trialNoun(all)
+		if len(o.Trials) > 0 {
+			w.Problem += fmt.Sprintf(" after %s %s had started", trialNoun(o.Trials), plural.List(indexRanges(o.Trials)))
 		}
-		w := sweeps.Warning{Kind: kind, Trial: sweeps.WholeSweep, Problem: fmt.Sprintf("%s changed after %s %s had started", files, trials, plural.List(ranges))}
+		if len(o.Stopped) > 0 {
+			w.Problem += fmt.Sprintf(", and early stopping compared %s %s with results from before that", trialNoun(o.Stopped), plural.List(indexRanges(o.Stopped)))
+			which = "the " + trialNoun(all)
+		}
 		rerun := []string{"swath", "rerun"}
 		for _, r := range ranges {
 			rerun = append(rerun, sweep+"/"+r)
 		}
-		if slices.ContainsFunc(o.Trials, func(i int64) bool { return h.continued[i] }) {
+		if slices.ContainsFunc(all, func(i int64) bool { return h.continued[i] }) {
 			rerun = append(rerun, "--fresh")
 		}
-		w.Fix = "repeat the old " + trials + " with `" + command.Quoted(rerun...) + "`"
+		w.Fix = "repeat " + which + " with `" + command.Quoted(rerun...) + "`"
 		if subject == "" {
 			w.Fix = "if that affects training, " + w.Fix
 		} else if lead != "" {
@@ -203,6 +217,13 @@ func (h codeHistory) describe(sweep string, found sweeps.CodeComparison, lead st
 	add(sweeps.WarnDataChanged, "data", found.Data)
 	add(sweeps.WarnFilesChanged, "", found.Others)
 	return list
+}
+
+func trialNoun(indices []int64) string {
+	if len(indices) == 1 {
+		return "trial"
+	}
+	return "trials"
 }
 
 // indexRanges writes sorted indices as in 0-4, 7.

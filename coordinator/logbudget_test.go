@@ -33,7 +33,7 @@ func (l *sameLogs) Written(_ sweeps.AttemptRef, stream string) (int64, time.Time
 
 func TestAQueryReadsAtMost5MBOfLogs(t *testing.T) {
 	const trials, attempts = 40, 6
-	filler := strings.Repeat(strings.Repeat(".", 1023)+"\n", 2<<10)
+	filler := strings.Repeat(strings.Repeat(" ", 1023)+"\n", 2<<10)
 	stdout := "samples=3100\n"
 	for epoch := range 4 {
 		stdout += fmt.Sprintf("%sepoch=%d acc=0.%d loss=0.5\n", filler, epoch+1, epoch+1)

@@ -116,13 +116,15 @@ func (in *ingester) restoreCurve(e *earlyStopper, t *sweeps.Trial) error {
 
 func isComplete(t *sweeps.Trial) bool { return t.State == sweeps.TrialFinished && t.Outcome.OK() }
 
-// endCurve tells the pruner how a trial has ended.
+// endCurve tells the pruner how a trial has ended, or that it begins again.
 func (in *ingester) endCurve(e *earlyStopper, t *sweeps.Trial) {
 	curve := e.curves[t.Index]
+	isReplaced := curve != nil && curve.attempt <= t.FreshAfter && !t.State.Terminal()
 	switch {
-	case t.Discarded():
+	case t.Discarded() || isReplaced:
 		delete(e.curves, t.Index)
 		e.pruner.Drop(t.Index)
+	case !t.State.Terminal():
 	case t.Reused(), isComplete(t) && curve != nil && (curve.attempt != t.Attempt || len(e.derivedCriteria()) > 0):
 		// The pruner has not seen the curve that counts, or not its last derived values.
 		if err := in.restoreCurve(e, t); err != nil {
@@ -175,7 +177,6 @@ func (e *earlyStopper) judge(trial int64, points []sweeps.Point) string {
 			stop, values = v.Why(goal), e.pruner.Reported(trial)
 		}
 	}
-	curve.decided.Audit = e.pruner.Audited(trial)
 	if stop != "" && !e.pruner.AtEnd(trial) {
 		curve.decided.Stop, curve.decided.Values = stop, values
 	}

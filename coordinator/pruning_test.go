@@ -126,10 +126,13 @@ func stoppedTrials(t *testing.T, file string, seed uint64, faults *rand.Rand) (s
 			r := rand.New(rand.NewPCG(seed, uint64(trial)))
 			floor, slowness, size := r.Float64(), 2*r.Float64(), 20*r.Float64()
 			noise := rand.New(rand.NewPCG(seed, uint64(trial<<8+epoch))).Float64()
-			return []sweeps.Point{
-				{Metric: "loss", Step: epoch, Value: floor + slowness/float64(epoch) + noise/5, Time: time.Now()},
-				{Metric: "size", Step: epoch, Value: size, Time: time.Now()},
+			loss := sweeps.Point{Metric: "loss", Step: epoch, Value: floor + slowness/float64(epoch) + noise/5, Time: time.Now()}
+			if seed%2 == 1 { // the trials have different batch sizes
+				loss.Step, loss.LineEpoch = epoch*(100+50*(trial%3)), float64(epoch+1)
 			}
+			other := loss
+			other.Metric, other.Value = "size", size
+			return []sweeps.Point{loss, other}
 		}
 		w.submit("s", simulatedValues, file)
 		s.worker = w.connect("a", simulatedSlots)
@@ -160,6 +163,7 @@ func TestInterruptionsDoNotChangeEarlyStopping(t *testing.T) {
 		"early_terminate: {type: asha, eta: 2, guard: true}\nrepeat: 2",
 		"early_terminate: {type: median, min_trials: 2, guard: true}\nrepeat: 3",
 		"early_terminate: {type: asha, guard: true}\nconstraints: [metrics.size <= 10]",
+		"early_terminate: {type: hyperband, min_iter: 2, guard: true}\nmetrics: [{name: size, goal: minimize}]",
 		"early_terminate: {type: asha}\nmetrics: [{name: size, goal: minimize}]",
 	} {
 		stops := 0
@@ -192,5 +196,21 @@ func TestRerunIsJudgedAgain(t *testing.T) {
 		a.wantSaid("points of s/0#2 below 1")
 		a.points(at("s", 0, 2), 1, 8)
 		a.wantSaid("points of s/0#2 below 2, stop s/0#2")
+	})
+}
+
+// While a trial waits for its rerun, its old values stop no other trial, just as after a restart.
+func TestAReplacedResultStopsNoTrial(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.submit("s", 2, "early_terminate: {type: median, min_trials: 1}")
+		a := w.connect("a", 1)
+		a.run(at("s", 0, 1), sweeps.ClassOK, 2, 2, 2)
+		a.run(at("s", 1, 1), sweeps.ClassOK, 1, 1, 1)
+		if _, _, err := w.Rerun(w.Context(), "s", sweeps.Rerun{Indices: []int64{0, 1}, Finished: true}); err != nil {
+			t.Fatal(err)
+		}
+		a.said()
+		a.points(at("s", 0, 2), 0, 20)
+		a.wantSaid("points of s/0#2 below 1")
 	})
 }

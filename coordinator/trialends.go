@@ -8,6 +8,7 @@ import (
 )
 
 // trialEnds passes the trials that have ended from the event loop to the ingest loop, whose pruners learn from complete trials.
+// It also passes those that begin again, whose earlier values no longer count.
 type trialEnds struct {
 	mu    sync.Mutex
 	ended map[sweeps.SweepID][]*sweeps.Trial // has a key for each sweep with a pruner
@@ -45,7 +46,7 @@ func (e *trialEnds) update(changes dispatch.Changes) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, t := range changes.Trials {
-		if list, wanted := e.ended[t.Sweep]; wanted && t.State.Terminal() {
+		if list, wanted := e.ended[t.Sweep]; wanted && (t.State.Terminal() || t.FreshAfter > 0) {
 			clone := *t // the dispatcher keeps changing its own copy
 			e.ended[t.Sweep] = append(list, &clone)
 		}

@@ -275,6 +275,7 @@ func (c *Choice) point(s *Source, v *Value, anew bool) protocol.Point {
 	if v.Step.Reached > 0 {
 		p.HasEpoch, p.Epoch = true, v.Step.Reached-1
 	}
+	p.LineEpoch = v.Step.LineEpoch
 	p.Rewound = rewound && p.Step != v.Step.N
 	s.Shown.add(p)
 	s.Shown.OnBar = s.Shown.OnBar || v.onBar

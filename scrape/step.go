@@ -16,6 +16,8 @@ type Step struct {
 	Says says  `json:"says,omitempty"`
 	// Reached is the line's epoch plus one if that epoch is no step, because it may have a fraction; otherwise 0.
 	Reached float64 `json:"reached,omitempty"`
+	// LineEpoch is as in [protocol.Point].
+	LineEpoch float64 `json:"line_epoch,omitempty"`
 }
 
 // StepAt returns the step of a value that was recorded with its step.
@@ -98,13 +100,16 @@ func (s *Scanner) contextOn(line string) Step {
 		p.Phase = 0 // no line of a block about an evaluation has a step of its own
 	}
 	if best.Says > told || best.Says == told && epoch < 0 {
+		if rank < len(labels) && labels[rank] != "epoch" {
+			best.LineEpoch = reached
+		}
 		return best
 	}
 	if epoch >= 0 && !p.Fractions {
 		reached = 0
 	}
 	if p.Epoch > 0 {
-		return Step{p.Epoch - 1, told, reached}
+		return Step{N: p.Epoch - 1, Says: told, Reached: reached}
 	}
 	return Step{Reached: reached}
 }

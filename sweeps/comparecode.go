@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"path"
 	"slices"
+	"time"
 )
 
 // CodeState is the code and data of an attempt, or of a project.
@@ -14,6 +15,16 @@ type CodeState struct {
 	Files     *RunFiles   // nil if they are not known
 	Sources   *SourceText // the record that Files refers to
 	Completed bool        // the script ran to its end
+	// Pruner is nil unless early stopping has compared the attempt's result with others.
+	Pruner *PrunerPart
+}
+
+// PrunerPart is the part that a result had in early stopping.
+type PrunerPart struct {
+	Problem string    // equal for trials that are compared
+	From    time.Time // when its values began to count
+	Until   time.Time // when a user replaced or discarded it; zero if it still counts
+	Stopped time.Time // when the pruner stopped it; zero unless it is a current result
 }
 
 // StateUse is the part that a [CodeState] has in a comparison.
@@ -26,10 +37,19 @@ const (
 	StateResult                    // it is also a current result
 )
 
-// Outdated names results that did not come from the newest files, and those files. Both lists are sorted.
+// Outdated names results that did not come from the newest files, and those files. The lists are sorted.
 type Outdated struct {
 	Trials []int64
 	Files  []string
+	// Stopped has the trials that ran the newest files, but that early stopping ended while an outdated result counted.
+	Stopped []int64
+	rivals  map[string][]rival // by problem
+}
+
+// rival is an outdated result with which early stopping has compared other trials.
+type rival struct {
+	*PrunerPart
+	files []string
 }
 
 // CodeComparison has the outdated results by what has changed: the code version, only other files, or the data.
@@ -39,46 +59,79 @@ type CodeComparison struct{ Version, Others, Data Outdated }
 func CompareCode(states []CodeState) (found CodeComparison) {
 	files := newFileHistory(states)
 	current := map[string]bool{} // versions differ in the files that parameters name
+	isCompared := false
 	for _, s := range states {
-		if s.Use == StateEvidence {
+		// A replaced result matters only to the trials that it has stopped, and never decides which files are the newest.
+		isReplaced := s.Use == StateEvidence
+		if isReplaced && (s.Pruner == nil || !isCompared) {
 			continue
 		}
+		isCompared = true
 		isOutdated := CodeEdited(s.Version)
 		if !current[s.Version] {
 			for version := range current {
 				isOutdated = isOutdated || !SameCode(version, s.Version)
 			}
 		}
-		if !isOutdated {
+		if !isOutdated && !isReplaced {
 			current[s.Version] = true
 		}
 		changed := files.changedSince(s)
-		if s.Use != StateResult {
+		if s.Use == StateReference {
 			continue
 		}
 		if isOutdated {
-			found.Version.add(s.Trial, changed.code)
+			found.Version.add(s, changed.code)
 		} else if len(changed.code) > 0 {
-			found.Others.add(s.Trial, changed.code)
+			found.Others.add(s, changed.code)
 		}
 		if len(changed.data) > 0 {
-			found.Data.add(s.Trial, changed.data)
+			found.Data.add(s, changed.data)
 		}
 	}
 	for _, o := range []*Outdated{&found.Version, &found.Others, &found.Data} {
 		slices.Sort(o.Trials)
 		o.Trials = slices.Compact(o.Trials)
+		o.addStopped(states)
 	}
 	return found
 }
 
-func (o *Outdated) add(trial int64, files []string) {
-	o.Trials = append(o.Trials, trial)
+func (o *Outdated) add(s CodeState, files []string) {
+	if s.Use == StateResult {
+		o.Trials = append(o.Trials, s.Trial)
+		o.addFiles(files)
+	}
+	if s.Pruner != nil {
+		if o.rivals == nil {
+			o.rivals = map[string][]rival{}
+		}
+		o.rivals[s.Pruner.Problem] = append(o.rivals[s.Pruner.Problem], rival{s.Pruner, files})
+	}
+}
+
+func (o *Outdated) addFiles(files []string) {
 	for _, file := range files {
 		if i, has := slices.BinarySearch(o.Files, file); !has {
 			o.Files = slices.Insert(o.Files, i, file)
 		}
 	}
+}
+
+func (o *Outdated) addStopped(states []CodeState) {
+	for _, s := range states {
+		if _, isListed := slices.BinarySearch(o.Trials, s.Trial); isListed || s.Pruner == nil || s.Pruner.Stopped.IsZero() {
+			continue
+		}
+		at, rivals := s.Pruner.Stopped, o.rivals[s.Pruner.Problem]
+		hasCounted := func(r rival) bool { return r.From.Before(at) && (r.Until.IsZero() || r.Until.After(at)) }
+		if i := slices.IndexFunc(rivals, hasCounted); i >= 0 {
+			o.Stopped = append(o.Stopped, s.Trial)
+			o.addFiles(rivals[i].files)
+		}
+	}
+	slices.Sort(o.Stopped)
+	o.rivals = nil
 }
 
 type changedFiles struct{ code, data []string }

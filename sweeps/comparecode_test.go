@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 )
 
 // Whatever is edited between trials, exactly the results of other files are named, and rerunning them leaves none.
@@ -25,7 +26,7 @@ func TestRerunningTheOutdatedTrialsLeavesNone(t *testing.T) {
 					states[i].Use = StateEvidence
 				}
 			}
-			ran[trial], states = project, slices.Insert(states, 0, CodeState{StateResult, trial, fmt.Sprint(project[0]), files, sources, true})
+			ran[trial], states = project, slices.Insert(states, 0, CodeState{Use: StateResult, Trial: trial, Version: fmt.Sprint(project[0]), Files: files, Sources: sources, Completed: true})
 		}
 		outdated := func() []int64 {
 			found := CompareCode(states)
@@ -54,5 +55,24 @@ func TestOneEditDuringAllTrialsIsNotTheirOutput(t *testing.T) {
 	s := CodeState{Use: StateResult, Sources: &SourceText{}, Completed: true, Files: &RunFiles{Changes: []FileChange{{Path: "c.yaml", Digest: "a", After: "b"}}}}
 	if found := CompareCode([]CodeState{s, s, s}); !slices.Equal(found.Others.Files, []string{"c.yaml"}) {
 		t.Errorf("found %+v", found)
+	}
+}
+
+func TestATrialThatOutdatedResultsStoppedIsOutdated(t *testing.T) {
+	at := func(hour int64) time.Time { return time.Unix(3600*hour, 0) }
+	stopped := CodeState{Use: StateResult, Trial: 1, Version: "new", Pruner: &PrunerPart{From: at(4), Stopped: at(5)}}
+	for name, c := range map[string]struct {
+		rival CodeState
+		want  []int64
+	}{
+		"an old result":                {CodeState{Use: StateResult, Version: "old", Pruner: &PrunerPart{From: at(1)}}, []int64{1}},
+		"one that was replaced later":  {CodeState{Version: "old", Pruner: &PrunerPart{From: at(1), Until: at(6)}}, []int64{1}},
+		"one that was replaced before": {CodeState{Version: "old", Pruner: &PrunerPart{From: at(1), Until: at(3)}}, nil},
+		"one of another problem":       {CodeState{Use: StateResult, Version: "old", Pruner: &PrunerPart{Problem: "b", From: at(1)}}, nil},
+		"a current result":             {CodeState{Use: StateResult, Version: "new", Pruner: &PrunerPart{From: at(1)}}, nil},
+	} {
+		if got := CompareCode([]CodeState{stopped, c.rival}).Version.Stopped; !slices.Equal(got, c.want) {
+			t.Errorf("beside %s, the outdated stops are %v, want %v", name, got, c.want)
+		}
 	}
 }

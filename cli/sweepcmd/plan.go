@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"swath/cli/sweepfile"
 	"swath/results"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // planOptions are the flags of `swath plan`.
@@ -114,7 +116,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		for _, d := range data {
 			a.Note("%s", d.Summary())
 		}
-		for _, note := range []string{f.CommandNote(), f.OutputsNote(a.Config.Home)} {
+		for _, note := range []string{f.CommandNote(), f.OutputsNote(a.Config.Home), largeGridAdvice(f)} {
 			if note != "" {
 				a.Note("%s", note)
 			}
@@ -184,6 +186,22 @@ func (a *commands) printPlan(ctx context.Context, f *sweepfile.File, opt planOpt
 		a.noteMore(f, listed)
 	}
 	return out.Flush()
+}
+
+// largeGridAdvice suggests a search for a grid whose only purpose is to find its best configuration.
+func largeGridAdvice(f *sweepfile.File) string {
+	const large = 25
+	file := f.Spec
+	configurations := f.Count.Trials / int64(max(file.Repeat, 1))
+	hasRole := slices.ContainsFunc(file.Roles(), func(r spec.ParameterRole) bool {
+		isRepetition := file.Repeat > 1 && r.Name == "seed"
+		return !isRepetition && (r.Stated || r.Role != spec.Tune)
+	})
+	if file.Method != spec.Grid || configurations < large || file.Objective.Name == "" || hasRole {
+		return ""
+	}
+	return fmt.Sprintf("note: this grid has %s configurations, and a search usually finds the best one in far fewer trials\n"+
+		"hint: set `method: bayes` and a `run_cap`, and keep the lists of values", console.Thousands(configurations))
 }
 
 // noteMore describes the trials that were not listed.

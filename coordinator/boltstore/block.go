@@ -24,7 +24,8 @@ import (
 //	         each: uvarint distance from the one before, 8 bytes
 //	column   the other values' integers
 //	column   from version 2: 1 for a partial point, 2 for a trial's result, 3 for a rewound point, 0 for any other
-//	values   only in version 3: the fractional epochs, encoded like the values; -1 for a point without one
+//	values   only in version 3: the fractional epochs, encoded like the values; -1 for a point without one,
+//	         or -2 × its line epoch, which releases up to ba2a8d1e read as none
 //
 // Steps and values are restored bit for bit, also a NaN. Times are kept to the
 // millisecond, rounded down.
@@ -42,24 +43,28 @@ const (
 
 // point is a measurement as a block holds it.
 type point struct {
-	step     int64
-	ms       int64
-	value    float64
-	part     bool
-	final    bool // the trial's result
-	rewound  bool
-	hasEpoch bool
-	epoch    float64
+	step      int64
+	ms        int64
+	value     float64
+	part      bool
+	final     bool // the trial's result
+	rewound   bool
+	hasEpoch  bool
+	epoch     float64
+	lineEpoch float64
 }
 
 func fromPoint(p sweeps.Point) point {
-	return point{step: p.Step, ms: p.Time.UnixMilli(), value: p.Value, part: p.Partial, final: p.Result, rewound: p.Rewound, hasEpoch: p.HasEpoch, epoch: p.Epoch}
+	return point{
+		step: p.Step, ms: p.Time.UnixMilli(), value: p.Value, part: p.Partial, final: p.Result, rewound: p.Rewound,
+		hasEpoch: p.HasEpoch, epoch: p.Epoch, lineEpoch: p.LineEpoch,
+	}
 }
 
 func (p point) point(metric string) sweeps.Point {
 	return sweeps.Point{
 		Metric: metric, Step: p.step, Value: p.value, Time: time.UnixMilli(p.ms).UTC(), Partial: p.part, Result: p.final, Rewound: p.rewound,
-		HasEpoch: p.hasEpoch, Epoch: p.epoch,
+		HasEpoch: p.hasEpoch, Epoch: p.epoch, LineEpoch: p.lineEpoch,
 	}
 }
 
@@ -74,7 +79,7 @@ type blockEncoder struct {
 func (e *blockEncoder) append(b []byte, points []point) []byte {
 	partial := slices.ContainsFunc(points, func(p point) bool { return p.part || p.final || p.rewound })
 	version := byte(blockVersion)
-	if slices.ContainsFunc(points, func(p point) bool { return p.hasEpoch }) {
+	if slices.ContainsFunc(points, func(p point) bool { return p.hasEpoch || p.lineEpoch > 0 }) {
 		version = epochVersion
 	} else if partial {
 		version = partialVersion
@@ -113,7 +118,8 @@ func (e *blockEncoder) append(b []byte, points []point) []byte {
 	}
 	epochs := make([]point, len(points))
 	for i, p := range points {
-		if epochs[i].value = -1; p.hasEpoch {
+		epochs[i].value = min(-1, -2*p.lineEpoch)
+		if p.hasEpoch {
 			epochs[i].value = p.epoch
 		}
 	}
@@ -210,6 +216,8 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 		for i, e := range epochs {
 			if e.value >= 0 {
 				block[i].hasEpoch, block[i].epoch = true, e.value
+			} else if e.value < -1 {
+				block[i].lineEpoch = e.value / -2
 			}
 		}
 	}

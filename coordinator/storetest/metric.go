@@ -95,7 +95,7 @@ func samePoints(t *testing.T, what string, got, want []sweeps.Point) {
 	for i, g := range got {
 		w := want[i]
 		if g.Metric != w.Metric || g.Step != w.Step || math.Float64bits(g.Value) != math.Float64bits(w.Value) || !g.Time.Equal(w.Time) ||
-			g.Partial != w.Partial || g.Result != w.Result || g.Rewound != w.Rewound || g.HasEpoch != w.HasEpoch || g.Epoch != w.Epoch {
+			g.Partial != w.Partial || g.Result != w.Result || g.Rewound != w.Rewound || g.HasEpoch != w.HasEpoch || g.Epoch != w.Epoch || g.LineEpoch != w.LineEpoch {
 			t.Errorf("%s: point %d is %+v, want %+v", what, i, g, w)
 			return
 		}
@@ -161,6 +161,8 @@ func testPoints(t *testing.T, s coordinator.MetricStore) {
 		p := sweeps.Point{Metric: "fractions", Step: i, Value: 0.5, Time: epoch.Truncate(time.Millisecond)}
 		if i%7 != 6 {
 			p.HasEpoch, p.Epoch = true, float64(i)/3
+		} else if i%2 == 0 {
+			p.LineEpoch = 1 + float64(i-6)/3
 		}
 		points = append(points, p)
 	}

@@ -1,79 +1,146 @@
 package search
 
 import (
+	"fmt"
+	"math"
+	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 
 	"swath/sweeps"
 )
 
-// straight returns a curve of 9 values from one loss to another.
-func straight(first, last float64) (curve []sweeps.Point) {
-	for i := range 9 {
-		curve = append(curve, sweeps.Point{Step: int64(i + 1), Value: first + (last-first)*float64(i)/8})
+// shape is a loss as a function of the share of the training that has passed.
+type shape func(share float64) float64
+
+// sampled returns so many values of a shape, one for each step.
+func sampled(values int, loss shape) (curve []sweeps.Point) {
+	for i := 1; i <= values; i++ {
+		curve = append(curve, sweeps.Point{Step: int64(i), Value: loss(float64(i) / float64(values))})
 	}
 	return curve
 }
 
-var guardedASHA = Hyperband{ASHA: true, MinIter: 1, Eta: 3, Strict: true, Guard: true}
-
-// withoutAudits returns a guarded pruner whose share for audits is used up.
-func withoutAudits(rule Rule) *Pruner {
-	p := NewPruner(rule)
-	p.guard.audits = 1000
-	return p
+// straight returns a curve of 9 values from one loss to another.
+func straight(first, last float64) []sweeps.Point {
+	return sampled(9, func(share float64) float64 { return first + (last-first)*(9*share-1)/8 })
 }
 
-func TestGuardSparesTrialsAsSlowAsTheBest(t *testing.T) {
-	plain := guardedASHA
-	plain.Guard = false
-	for want, p := range map[int64]*Pruner{1: NewPruner(plain), 0: withoutAudits(guardedASHA)} {
-		for i, curve := range [][]sweeps.Point{straight(9, 1), straight(5, 4), straight(4.9, 3.9), straight(4.8, 3.8)} {
-			train(p, int64(i), Entrant{Configuration: string(rune('a' + i))}, curve)
-		}
-		if got := train(p, 4, Entrant{Configuration: "slow"}, straight(8.5, 0.5)); got != want {
-			t.Errorf("guard %t: the best trial was stopped at step %d, want %d", want == 0, got, want)
-		}
-		if got := train(p, 5, Entrant{Configuration: "bad"}, straight(12, 11)); got != 1 {
-			t.Errorf("guard %t: the worst trial was stopped at step %d, want 1", want == 0, got)
+var (
+	guardedASHA  = Hyperband{ASHA: true, MinIter: 1, Eta: 3, Strict: true, Guard: true}
+	guardedRules = []Rule{guardedASHA, Hyperband{MinIter: 1, Eta: 3, Strict: true, Guard: true}, Median{MinIter: 1, MinTrials: 1, Guard: true}}
+)
+
+func named(name string) Entrant { return Entrant{Configuration: name} }
+
+func TestGuardStopsOnlyTrialsThatCannotCatchUp(t *testing.T) {
+	diverging := append(straight(6, 5)[:2], straight(50, 90)[2:]...)
+	for _, rule := range guardedRules {
+		for name, c := range map[string]struct {
+			curve []sweeps.Point
+			want  int64
+		}{
+			"a slow starter":     {straight(8.5, 0.5), 0},
+			"too slow a trial":   {straight(12, 11), 2},
+			"a stuck trial":      {straight(6, 6), 2},
+			"a diverging trial":  {diverging, 2},
+			"a trial that stops": {append(straight(9, 1)[:3], straight(7, 7)[3:]...), 5},
+		} {
+			p := NewPruner(rule)
+			train(p, 0, named("leader"), straight(5, 4))
+			train(p, 1, named("second"), straight(5, 4.5))
+			if got := train(p, 2, named(name), c.curve); got != c.want {
+				t.Errorf("%+v: %s was stopped at step %d, want %d", rule, name, got, c.want)
+			}
 		}
 	}
 }
 
-func TestSpares(t *testing.T) {
-	for _, c := range []struct {
-		early []float64 // the best complete trial first
-		value float64
-		want  bool
-	}{
-		{nil, 0, false}, {[]float64{3, 9}, 3, true}, {[]float64{3, 9}, 4, false},
-		{[]float64{1, 2, 3, 4}, 9, false}, {[]float64{4, 3, 2, 1}, 9, true}, {[]float64{3, 2, 1}, 9, false},
-	} {
-		if got := spares(c.early, c.value); got != c.want {
-			t.Errorf("%v after %v: spared is %t", c.value, c.early, got)
-		}
-	}
-}
-
-func TestAuditsHaveTheirShare(t *testing.T) {
+func TestGuardWaitsForACompleteTrial(t *testing.T) {
 	p := NewPruner(guardedASHA)
-	audited := 0
-	for i := range int64(300) {
-		loss := float64(i * 37 % 100)
-		train(p, i, Entrant{Configuration: string(rune(i))}, straight(loss, loss))
-		if p.Audited(i) {
-			audited += p.Reported(i)
+	p.Begin(0, named("running"))
+	for _, point := range straight(2, 1) {
+		p.Report(0, point)
+	}
+	if got := train(p, 1, named("stuck"), straight(9, 9)); got != 0 {
+		t.Errorf("the trial was stopped at step %d", got)
+	}
+}
+
+func TestGuardExplainsItsStop(t *testing.T) {
+	p := NewPruner(guardedASHA)
+	train(p, 4, named("leader"), straight(-0.5, -0.9))
+	p.Begin(5, named("slow"))
+	curve := straight(-0.2, -0.28)
+	p.Report(5, curve[0])
+	const want = "at step 2, its best value is 0.21, and at its present pace it would end at 0.28, short of the 0.55 that trial 4 had by then"
+	if got := p.Report(5, curve[1]).Why(sweeps.Maximize); got != want {
+		t.Errorf("the reason is %q", got)
+	}
+}
+
+func TestGuardAllowsForALongerTraining(t *testing.T) {
+	for epochs, want := range map[int64]int64{9: 2, 90: 0} {
+		p := NewPruner(guardedASHA)
+		train(p, 0, Entrant{Configuration: "short", Lengths: map[string]int64{"epochs": 9}}, straight(5, 4))
+		curve := sampled(int(epochs), func(share float64) float64 { return 7 - 0.1*share*float64(epochs) })
+		if got := train(p, 1, Entrant{Configuration: "long", Lengths: map[string]int64{"epochs": epochs}}, curve); got != want {
+			t.Errorf("with %d epochs, the trial was stopped at step %d, want %d", epochs, got, want)
 		}
 	}
-	if share := float64(audited) / float64(p.guard.values); share < 0.15 || share > 0.25 {
-		t.Errorf("audits took %.2f of the epochs", share)
+}
+
+func TestGuardComparesWithTheBestMean(t *testing.T) {
+	p := NewPruner(guardedASHA)
+	for i, loss := range []float64{1, 9} {
+		train(p, int64(i), Entrant{Configuration: "noisy", Exempt: true}, straight(loss, loss))
+		train(p, int64(i+2), Entrant{Configuration: "steady", Exempt: true}, straight(4, 4))
+	}
+	for i := range int64(6) { // so that the rule finds the next trial behind
+		p.Begin(10+i, named(fmt.Sprint("running ", i)))
+		for _, point := range straight(2, 2) {
+			p.Restore(10+i, point)
+		}
+	}
+	if got := train(p, 4, named("best"), straight(3, 3)); got != 0 {
+		t.Errorf("a lucky seed has stopped the best configuration at step %d", got)
+	}
+}
+
+func TestGuardSparesATrialThatCatchesUpInAnotherObjective(t *testing.T) {
+	for gain, want := range map[float64]bool{0: true, 1: false} {
+		p := NewPruner(guardedASHA)
+		p.criteria.Goals = []sweeps.Objective{{Name: "error", Goal: sweeps.Minimize}}
+		run := func(trial int64, loss float64, other []sweeps.Point) (isStopped bool) {
+			p.Begin(trial, named(fmt.Sprint(trial)))
+			for _, point := range other {
+				point.Metric = "error"
+				p.Note(trial, point)
+				isStopped = isStopped || p.Report(trial, sweeps.Point{Step: point.Step, Value: loss}).Stop
+			}
+			p.End(trial, !isStopped)
+			return isStopped
+		}
+		run(0, 1, straight(5, 5))
+		if got := run(1, 2, straight(9, 9-8*gain)); got != want {
+			t.Errorf("with a gain of %v per step, the trial is stopped: %t", gain, got)
+		}
+	}
+}
+
+func TestAStoredAuditStaysInForce(t *testing.T) {
+	p := NewPruner(guardedASHA)
+	train(p, 0, named("leader"), straight(2, 1))
+	p.Begin(1, named("audited"))
+	p.Recall(1, sweeps.Pruning{Audit: true})
+	if got := train(p, 2, named("audited"), straight(9, 9)); got != 0 {
+		t.Errorf("another seed of the audited configuration was stopped at step %d", got)
 	}
 }
 
 func TestGuardStopsWholeConfigurations(t *testing.T) {
 	for _, rule := range []Rule{guardedASHA, Median{MinIter: 1, MinTrials: 1, Guard: true}} {
-		p, trial := withoutAudits(rule), int64(0)
+		p, trial := NewPruner(rule), int64(0)
 		seeds := func(name string, losses ...float64) (stopped []int64) {
 			for _, loss := range losses {
 				trial++
@@ -84,13 +151,13 @@ func TestGuardStopsWholeConfigurations(t *testing.T) {
 		if got := seeds("good", 1, 9, 1); !slices.Equal(got, []int64{0, 0, 0}) {
 			t.Errorf("%+v: an unlucky seed: stopped at %v", rule, got)
 		}
-		if got := seeds("bad", 8, 0.9, 8); !slices.Equal(got, []int64{1, 1, 1}) {
+		if got := seeds("bad", 8, 0.9, 8); !slices.Equal(got, []int64{2, 2, 2}) {
 			t.Errorf("%+v: a lucky seed: stopped at %v", rule, got)
 		}
 		// Concurrent seeds are judged by their mean.
 		p.Begin(100, Entrant{Configuration: "noisy"})
 		p.Begin(101, Entrant{Configuration: "noisy"})
-		for step := range int64(2) {
+		for step := range int64(4) {
 			if p.Report(100, sweeps.Point{Step: step + 1, Value: 1.5}).Stop || p.Report(101, sweeps.Point{Step: step + 1, Value: 0.1}).Stop {
 				t.Errorf("%+v: the best configuration was stopped at step %d", rule, step+1)
 			}
@@ -98,19 +165,89 @@ func TestGuardStopsWholeConfigurations(t *testing.T) {
 	}
 }
 
-func TestGuardPromotesSlowStarters(t *testing.T) {
-	runs := []Run{
-		{First: 0, Ended: true, Value: 1}, {First: 1, Ended: true, Value: 5}, {First: 2, Ended: true, Value: 4}, {First: 3, Ended: true, Value: 6},
-		{Rung: 1, First: 0, Ended: true, Value: 0.9}, {Rung: 1, First: 1, Ended: true, Value: 0.1},
+// replayGrid runs curves on four slots, and returns whether the best one wins, and the share of the values that were computed.
+func replayGrid(rule Rule, curves [][]sweeps.Point) (bestWins bool, compute float64) {
+	p := NewPruner(rule)
+	var running, steps []int
+	best, bestSeen, total := math.Inf(1), math.Inf(1), 0
+	for _, curve := range curves {
+		total += len(curve)
+		for _, point := range curve {
+			best = min(best, point.Value)
+		}
 	}
-	if turn, _ := (ASHA{Rungs: 2, Eta: 3}).Next(runs, true); turn.From >= 0 {
-		t.Errorf("without the guard: %+v", turn)
+	for len(running) > 0 || len(steps) < len(curves) {
+		for len(running) < 4 && len(steps) < len(curves) {
+			p.Begin(int64(len(steps)), named(fmt.Sprint(len(steps))))
+			running, steps = append(running, len(steps)), append(steps, 0)
+		}
+		i := running[0]
+		point := curves[i][steps[i]]
+		running = running[1:]
+		steps[i]++
+		compute += 1 / float64(total)
+		bestSeen = min(bestSeen, point.Value)
+		isComplete := steps[i] == len(curves[i])
+		if p.Report(int64(i), point).Stop || isComplete {
+			p.End(int64(i), isComplete)
+		} else {
+			running = append(running, i)
+		}
 	}
-	guarded := ASHA{Rungs: 2, Eta: 3, Guard: []float64{1, 9}}
-	if turn, _ := guarded.Next(runs, true); turn.From != 2 || !strings.Contains(turn.Why, "guard") {
-		t.Errorf("with the guard: %+v, want run 2, which is ahead of where the best one was", turn)
+	return bestSeen == best, compute
+}
+
+// These shapes imitate the recorded grids of docs/benchmarks.md. rate runs from 0 to 1 over the grid's learning rates.
+func TestGuardKeepsTheWinnerOfTypicalGrids(t *testing.T) {
+	pretraining := func(rate, share float64) float64 { // high rates trail until the schedule decays
+		if rate > 0.9 {
+			return 6.5
+		}
+		decay := max(0, share-0.8) / 0.2
+		return 2.7 + 0.3/math.Sqrt(share+0.01) + 0.06*rate*(1-decay) - decay*(0.1-0.3*(rate-0.7)*(rate-0.7))
 	}
-	if turn, _ := guarded.Next(append(runs, Run{Rung: 1, First: 2}), true); turn.From >= 0 {
-		t.Errorf("the guard promotes a run that is behind: %+v", turn)
+	finetuning := func(rate, share float64) float64 { // high rates start best, and overfit
+		return 4 + 3*(rate-0.3)*(rate-0.3) + 2*math.Exp(-share*(2+40*rate*rate)) + rate*rate*share
+	}
+	vision := func(rate, share float64) float64 { // most rates are clearly worse, and the highest are stuck
+		if rate > 0.85 {
+			return 0.9
+		}
+		return 0.1 + 2*(rate-0.6)*(rate-0.6) + 0.4*math.Exp(-6*share)
+	}
+	for name, c := range map[string]struct {
+		loss           func(rate, share float64) float64
+		values         int
+		noise, compute float64
+		misleadsRule   bool
+	}{
+		"pretraining":          {pretraining, 25, 0.001, 0.95, true},
+		"fine-tuning":          {finetuning, 25, 0.005, 0.72, true},
+		"vision":               {vision, 25, 0.003, 0.7, false},
+		"a dense, noisy curve": {finetuning, 2000, 0.02, 0.72, true},
+	} {
+		const rounds = 20
+		wins, unguardedWins, compute := 0, 0, 0.0
+		for seed := range uint64(rounds) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			var curves [][]sweeps.Point
+			for _, i := range random.Perm(24) {
+				curves = append(curves, sampled(c.values, func(share float64) float64 {
+					return c.loss(float64(i)/23, share) + c.noise*random.NormFloat64()
+				}))
+			}
+			bestWins, share := replayGrid(guardedASHA, curves)
+			compute += share / rounds
+			if bestWins {
+				wins++
+			}
+			if bestWins, _ := replayGrid(Hyperband{ASHA: true, MinIter: 1, Eta: 3, Strict: true}, curves); bestWins {
+				unguardedWins++
+			}
+		}
+		t.Logf("%s: the best run wins %d times, with %.2f of the compute; without the guard, %d times", name, wins, compute, unguardedWins)
+		if wins < rounds*95/100 || compute > c.compute || (c.misleadsRule && unguardedWins > rounds/2) {
+			t.Errorf("%s misses its bounds", name)
+		}
 	}
 }

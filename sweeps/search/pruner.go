@@ -13,7 +13,7 @@ import (
 // Pruner applies an early-stopping rule to the learning curves of a sweep's trials. Values of stopped and ended trials
 // still count.
 //
-// Trials are compared at equal progress, which is the step of a value or its fractional epoch. A step that goes back begins a new curve, such as
+// Trials are compared at equal progress, which is the step of a value or its epoch (see epochs.go). A step that goes back begins a new curve, such as
 // the next fold of a cross-validation, and that curve is compared with the same curve of the other trials.
 type Pruner struct {
 	rule   Rule
@@ -27,6 +27,7 @@ type Pruner struct {
 	ladder  map[position][]float64
 	rungs   []position
 	lengths lengths
+	epochs  epochTable
 }
 
 // position is a point of progress that is comparable between trials.
@@ -44,7 +45,8 @@ func (a position) compare(b position) int {
 type sample struct {
 	curve, n    int // n counts the values of the curve, from 1
 	step        float64
-	tie         int     // counts the earlier values with the same epoch, because printed epochs are rounded
+	tie         int // counts the earlier values with the same epoch, because printed epochs are rounded
+	place       epochPlace
 	value, best float64 // best is the best value of the curve so far
 }
 
@@ -79,7 +81,7 @@ type training struct {
 
 	ended bool
 	seeds *seeds // nil without a guard
-	// decided is what was decided about the trial before its values were restored, and has the guard's audits since.
+	// decided is what was decided about the trial before its values were restored.
 	decided sweeps.Pruning
 }
 
@@ -94,7 +96,7 @@ func NewPruner(rule Rule) *Pruner {
 		guarded = r.Guard
 	}
 	if guarded {
-		p.guard = &guard{configurations: map[string]*seeds{}}
+		p.guard = &guard{configurations: map[string]*seeds{}, ends: map[int]float64{}}
 	}
 	return p
 }
@@ -147,19 +149,9 @@ func (p *Pruner) End(trial int64, complete bool) {
 // depend on the order in which trials reported, so they cannot be derived from the restored values.
 func (p *Pruner) Recall(trial int64, decided sweeps.Pruning) {
 	t := p.trials[trial]
-	if t == nil || p.guard == nil {
-		return
+	if t != nil && p.guard != nil {
+		t.decided = decided
 	}
-	if t.decided = decided; decided.Audit {
-		t.seeds.audit = true
-		p.guard.audits++
-	}
-}
-
-// Audited reports whether the guard lets a trial run to the end although the rule would stop it.
-func (p *Pruner) Audited(trial int64) bool {
-	t := p.trials[trial]
-	return t != nil && t.decided.Audit
 }
 
 // Restore records a value that was judged before. Judging it again, against trials that ran later, could stop a trial for a
@@ -175,11 +167,11 @@ func (p *Pruner) Restore(trial int64, point sweeps.Point) {
 // trials that have not begun.
 func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
 	t := p.trials[trial]
-	if !p.take(t, point) || t.Exempt || t.decided.Audit {
+	if !p.take(t, point) || t.Exempt {
 		return Verdict{}
 	}
 	if p.guard != nil {
-		return p.judgeGuarded(trial, t)
+		return p.judgeGuarded(t)
 	}
 	if v := p.rule.judge(p, t); v.Stop && !p.AtEnd(trial) {
 		return v
@@ -194,30 +186,32 @@ func (p *Pruner) take(t *training, point sweeps.Point) bool {
 	}
 	if point.Anew && t.reported > 0 { // a better source of the metric was found
 		p.clearLadder()
-		if p.guard != nil {
-			p.guard.values -= t.reported
-		}
 		*t = training{Entrant: t.Entrant, index: t.index, sides: t.sides, seeds: t.seeds, decided: t.decided}
 	}
 	if t.result = point.Result; t.result || t.reported > 0 && Repeats(point, t.last) {
 		return false
 	}
-	if now, before := point.Progress(), t.last.Progress(); t.reported > 0 && !p.counts && (point.Rewound || now < before) {
+	if t.reported > 0 && !p.counts && beginsCurve(point, t.last) {
 		t.curve, t.origin = t.curve+1, 0
-		if now > before {
+		if before := t.last.Progress(); point.Progress() > before {
 			t.origin = before
 		}
 	}
 	t.last = point
 	t.reported++
-	if p.guard != nil {
-		p.guard.count(t)
-	}
 	if !usable(point.Value) {
 		return false
 	}
 	p.record(t, point)
 	return true
+}
+
+// beginsCurve reports whether the progress goes back at a point. Some scripts count the steps of each epoch from the beginning.
+func beginsCurve(point, previous sweeps.Point) bool {
+	if point.LineEpoch > 0 && previous.LineEpoch > 0 && point.LineEpoch != previous.LineEpoch {
+		return point.LineEpoch < previous.LineEpoch
+	}
+	return point.Rewound || point.Progress() < previous.Progress()
 }
 
 // Reported returns how many values a trial has reported, without repetitions and its result.
@@ -230,13 +224,15 @@ func (p *Pruner) Reported(trial int64) int {
 
 // Repeats reports whether a point only repeats the previous one. Several processes of a trial may print each step.
 func Repeats(p, previous sweeps.Point) bool {
-	return p.Step == previous.Step && (p.Step > 0 || p.Value == previous.Value)
+	return p.Step == previous.Step && p.LineEpoch == previous.LineEpoch && (p.Step > 0 || p.Value == previous.Value)
 }
 
 // record adds a finite value to a trial's curve.
 func (p *Pruner) record(t *training, point sweeps.Point) {
+	p.noteEpoch(point)
 	previous := t.latest
-	s := sample{curve: t.curve, n: 1, step: point.Progress() - t.origin, value: point.Value, best: point.Value}
+	reached := p.position(previous) // the end of the first epoch changes it
+	s := sample{curve: t.curve, n: 1, step: point.Progress() - t.origin, place: previous.place.next(point), value: point.Value, best: point.Value}
 	if previous.n > 0 && previous.curve == s.curve {
 		s.n, s.best = previous.n+1, min(s.best, previous.best)
 		if point.HasEpoch && s.step == previous.step {
@@ -262,7 +258,7 @@ func (p *Pruner) record(t *training, point sweeps.Point) {
 	// The trial has now reached the rungs since its previous value.
 	first, now := 0, p.position(s)
 	if previous.n > 0 {
-		first = sort.Search(len(p.rungs), func(i int) bool { return p.rungs[i].compare(p.position(previous)) > 0 })
+		first = sort.Search(len(p.rungs), func(i int) bool { return p.rungs[i].compare(reached) > 0 })
 	}
 	for _, rung := range p.rungs[first:] {
 		if rung.compare(now) > 0 {
@@ -282,6 +278,9 @@ func (p *Pruner) position(s sample) position {
 	if p.byCount() {
 		return position{s.curve, float64(s.n), 0}
 	}
+	if p.byEpoch() {
+		return position{s.curve, s.place.progress(), 0}
+	}
 	return position{s.curve, s.step, s.tie}
 }
 
@@ -290,7 +289,7 @@ func (p *Pruner) describe(t *training, at position) string {
 	text := "step " + strconv.FormatFloat(at.step, 'f', -1, 64)
 	if p.byCount() {
 		text = fmt.Sprintf("iteration %.0f", at.step)
-	} else if t.last.HasEpoch {
+	} else if t.last.HasEpoch || p.byEpoch() {
 		text = fmt.Sprintf("epoch %.6g", at.step)
 	}
 	if at.curve > 0 {
@@ -302,17 +301,27 @@ func (p *Pruner) describe(t *training, at position) string {
 // valueAt returns a trial's last value up to a position. It is false if the trial has not reached the position, or had
 // not yet reported on that curve.
 func (p *Pruner) valueAt(t *training, at position) (float64, bool) {
-	switch order := p.position(t.latest).compare(at); {
-	case t.latest.n == 0, order < 0:
-		return 0, false
-	case order == 0:
-		return t.latest.value, true
-	}
-	i := sort.Search(len(t.samples), func(i int) bool { return p.position(t.samples[i]).compare(at) > 0 })
-	if i == 0 || t.samples[i-1].curve != at.curve {
+	if t.latest.n == 0 || p.position(t.latest).compare(at) < 0 {
 		return 0, false
 	}
-	return t.samples[i-1].value, true
+	s := p.sampleAt(t, at)
+	return s.value, s.n > 0
+}
+
+// sampleAt returns a trial's last sample up to a position, on the same curve. Its n is 0 if there is none.
+func (p *Pruner) sampleAt(t *training, at position) sample {
+	s := t.latest
+	if p.position(s).compare(at) > 0 {
+		i := sort.Search(len(t.samples), func(i int) bool { return p.position(t.samples[i]).compare(at) > 0 })
+		if i == 0 {
+			return sample{}
+		}
+		s = t.samples[i-1]
+	}
+	if s.curve != at.curve {
+		return sample{}
+	}
+	return s
 }
 
 // maxRungs bounds the ladder. Only trials that all report at different steps need more.
@@ -341,4 +350,7 @@ func (p *Pruner) valuesAt(at position) []float64 {
 func (p *Pruner) clearLadder() {
 	clear(p.ladder)
 	p.rungs = nil
+	if p.guard != nil {
+		clear(p.guard.ends) // the measure of progress may have changed
+	}
 }

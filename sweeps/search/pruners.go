@@ -58,6 +58,3 @@ func (p *Pruners) Restore(trial int64, point sweeps.Point) { p.of(trial).Restore
 
 // Note calls [Pruner.Note].
 func (p *Pruners) Note(trial int64, point sweeps.Point) { p.of(trial).Note(trial, point) }
-
-// Audited calls [Pruner.Audited].
-func (p *Pruners) Audited(trial int64) bool { return p.of(trial).Audited(trial) }

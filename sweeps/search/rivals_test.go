@@ -42,8 +42,13 @@ func TestOnlyRivalsStopATrial(t *testing.T) {
 	} {
 		for _, rule := range []Rule{Hyperband{ASHA: true, MinIter: 1, Eta: 3, Strict: true}, guardedASHA, Median{MinIter: 1, MinTrials: 2}} {
 			p := NewPruner(rule)
-			if p.criteria = c.criteria; p.guard != nil {
-				p.guard.audits = 1000
+			p.criteria = c.criteria
+			want := c.stopped
+			if p.guard != nil && want == 1 {
+				want = 2 // a pace needs two values
+			}
+			if p.guard != nil && c.name == "a dominated curve" {
+				want = 0 // it may still catch up in the other objective
 			}
 			run := func(trial int64, loss float64, s side) (stopped int64) {
 				p.Begin(trial, Entrant{Configuration: string(rune('a' + trial))})
@@ -61,8 +66,8 @@ func TestOnlyRivalsStopATrial(t *testing.T) {
 			for i, loss := range []float64{3, 2, 1} {
 				run(int64(i), loss, c.others)
 			}
-			if got := run(3, 5, c.own); got != c.stopped {
-				t.Errorf("%s, %+v: stopped at epoch %d, want %d", c.name, rule, got, c.stopped)
+			if got := run(3, 5, c.own); got != want {
+				t.Errorf("%s, %+v: stopped at epoch %d, want %d", c.name, rule, got, want)
 			}
 		}
 	}
@@ -72,9 +77,7 @@ func TestSeedsOfAnInfeasibleConfigurationStopNoFeasibleTrial(t *testing.T) {
 	for lastLatency, want := range map[float64]bool{5: true, 15: false} {
 		for _, rule := range []Rule{Hyperband{ASHA: true, MinIter: 1, Eta: 3, Strict: true}, guardedASHA, Median{MinIter: 1, MinTrials: 2}} {
 			p := NewPruner(rule)
-			if p.criteria.Limits = (sweeps.Limits{{Metric: "latency", Bound: 10}}); p.guard != nil {
-				p.guard.audits = 1000
-			}
+			p.criteria.Limits = sweeps.Limits{{Metric: "latency", Bound: 10}}
 			run := func(trial int64, configuration string, loss, latency float64) (stopped bool) {
 				p.Begin(trial, Entrant{Configuration: configuration})
 				p.Note(trial, sweeps.Point{Metric: "latency", Value: latency})

@@ -196,7 +196,7 @@ func MixedProblems(rule EarlyStop, r ParameterRole) string {
 	return ""
 }
 
-// HasGuard reports whether a rule checks itself on complete trials.
+// HasGuard reports whether a rule spares trials that can still catch up.
 func HasGuard(rule EarlyStop) bool {
 	h, _ := rule.(search.Hyperband)
 	m, _ := rule.(search.Median)

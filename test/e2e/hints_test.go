@@ -265,6 +265,7 @@ var notProvoked = map[string]string{
 	"finish it here with":                 "needs SSH; test/journeys follows it",
 	"`swath login %":                      "needs SSH; test/journeys follows it",
 	"ranks by the curve without":          "needs a sweep of a release; TestAReleasedSweepKeepsItsReadingUntilItIsReread follows it",
+	"checks the whole log":                "needs a sweep of a release with a log of several MB; package curves follows it",
 	"`swath down`":                        "needs SSH",
 	"use the join command that":           "needs SSH",
 	"to request another machine":          "needs Slurm",

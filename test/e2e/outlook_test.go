@@ -61,3 +61,21 @@ func TestResumedTrialsDoNotTellTheTime(t *testing.T) {
 	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
 	harness.Swath(t, "plan", file, "--home", home).Want(t, 0).Stderr(t, "if the others are like the 1 trial of s")
 }
+
+func TestPlanSuggestsASearchForALargeGrid(t *testing.T) {
+	t.Parallel()
+	const metric, five = "metric: {name: loss, goal: minimize}\n", "values: [1, 2, 3, 4, 5]"
+	for keys, isSuggested := range map[string]bool{
+		metric + "parameters: {a: {" + five + "}, b: {" + five + "}}":                 true,
+		metric + "repeat: 2\nparameters: {a: {" + five + "}, b: {" + five + "}}":      true,
+		metric + "repeat: 5\nparameters: {a: {" + five + "}}":                         false,
+		metric + "parameters: {a: {" + five + "}, b: {role: separate, " + five + "}}": false,
+		"parameters: {a: {" + five + "}, b: {" + five + "}}":                          false,
+	} {
+		file := harness.Write(t, "s.yaml", "method: grid\ncommand: [echo, '${args}']\n"+keys)
+		said := harness.Swath(t, "plan", file, "--strict", "--home", t.TempDir()).Want(t, 0).Err
+		if strings.Contains(said, "set `method: bayes`") != isSuggested {
+			t.Errorf("for\n%s\nplan says: %s", keys, said)
+		}
+	}
+}

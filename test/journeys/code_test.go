@@ -58,3 +58,34 @@ func TestTheCodeChangesEveryDay(t *testing.T) {
 		t.Errorf("the stored code gives the model %q, but the winner has %q", got, want)
 	}
 }
+
+const scaledLoss = `import argparse, os, time
+p = argparse.ArgumentParser()
+p.add_argument("--batch", type=int)
+a = p.parse_args()
+SCALE = 0.1
+assert SCALE == 1 or a.batch > 20, "out of range"
+for epoch in range(1, 9):
+    print(f"epoch={epoch} step={epoch * 6400 // a.batch} val_loss={SCALE * (a.batch / 10 + 1 / epoch):.4f}", flush=True)
+    time.sleep(0.3)
+`
+
+// A bug makes the first losses far too low. After the fix, the README's pruner stops the best trial because of them.
+func TestAFixAfterEarlyStopping(t *testing.T) {
+	t.Parallel()
+	laptop := newLab(t).laptop
+	laptop.write("project/train.py", scaledLoss)
+	laptop.write("project/sweep.yaml", "name: s\nprogram: train.py\nmethod: grid\nmetric: {name: val_loss, goal: minimize}\n"+
+		"parameters: {batch: {values: [64, 16]}}\nearly_terminate: {type: asha, guard: true}\nretries: 0\n")
+	laptop.run("swath run sweep.yaml --slots 1").Want(t, 1)
+	laptop.ok("sed -i 's/^SCALE = .*/SCALE = 1/' train.py && swath rerun s --failed")
+	laptop.ok("swath explain s/1").Stdout(t, "at its present pace", "that trial 0 had by then")
+	laptop.ok("swath best s").Stderr(t, "early stopping compared trial 1 with results from before that", "`swath rerun s/0-1`")
+
+	laptop.ok("swath rerun s/0")
+	laptop.ok("swath best s").Stderr(t, "train.py changed, and early stopping compared trial 1", "`swath rerun s/1`")
+	laptop.ok("swath rerun s/1")
+	if o := laptop.ok("swath best s").Stdout(t, "batch: 16"); strings.Contains(o.Err, "warning") {
+		t.Errorf("after the advice, the results say: %s", o.Err)
+	}
+}

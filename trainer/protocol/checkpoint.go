@@ -116,6 +116,9 @@ func AppendPrinted(b []byte, p Point) []byte {
 	if p.HasEpoch {
 		b = appendValue(append(b, `,"at_epoch":`...), p.Epoch)
 	}
+	if p.LineEpoch > 0 {
+		b = appendValue(append(b, `,"line_epoch":`...), p.LineEpoch)
+	}
 	if p.Anew {
 		b = append(b, `,"`+anewKey+`":true`...)
 	}

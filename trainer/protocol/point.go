@@ -23,6 +23,8 @@ type Point struct {
 	// HasEpoch says that Step only counts values, because the script prints fractional epochs. Epoch is then the printed one.
 	HasEpoch bool
 	Epoch    float64
+	// LineEpoch is one more than the epoch on a line whose step is another number, as in epoch=3 step=1200. It is 0 otherwise.
+	LineEpoch float64
 }
 
 // Position is how far a file has been read, with the state that a [Reader] needs to

@@ -144,6 +144,7 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 	if raw := fields["at_epoch"]; r.Printed && raw != nil {
 		epoch, hasEpoch = rawNumber(raw)
 	}
+	lineEpoch := lineEpochOf(fields, r.Printed)
 	for _, name := range names {
 		v, ok := rawNumber(values[name])
 		switch {
@@ -155,7 +156,7 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 			warnings = append(warnings, fmt.Sprintf("%.40q cannot be a metric's name", name))
 		default:
 			r.Points = append(r.Points, Point{
-				Metric: name, Step: count.Take(name, step, known), Value: v, Time: at, HasEpoch: hasEpoch, Epoch: epoch,
+				Metric: name, Step: count.Take(name, step, known), Value: v, Time: at, HasEpoch: hasEpoch, Epoch: epoch, LineEpoch: lineEpoch,
 				Partial: r.Printed && string(fields["partial"]) == "true",
 				Anew:    r.Printed && string(fields[anewKey]) == "true",
 				Rewound: r.Printed && string(fields["rewound"]) == "true",
@@ -250,6 +251,21 @@ func (c *counter) stepOf(fields map[string]json.RawMessage) (step int64, known, 
 		return v, ok && !c.fractions, false
 	}
 	return 0, false, false
+}
+
+// lineEpochOf returns the [Point.LineEpoch] of a record.
+func lineEpochOf(fields map[string]json.RawMessage, isPrinted bool) float64 {
+	raw, offset := fields["epoch"], 1.0
+	if isPrinted {
+		raw, offset = fields["line_epoch"], 0
+	}
+	if raw == nil || fields["step"] == nil || isNull(fields["step"]) {
+		return 0
+	}
+	if epoch, isNumber := rawNumber(raw); isNumber && epoch >= 0 && epoch < math.MaxInt64 {
+		return epoch + offset
+	}
+	return 0
 }
 
 func timeOf(fields map[string]json.RawMessage) time.Time {

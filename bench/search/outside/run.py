@@ -29,6 +29,8 @@ METHODS: dict[str, dict[str, Any]] = {
     **{method: {"method": method} for method in ("random", "bayes", "tpe", "cmaes", "nsga2")},
     "bayes-stop": {"method": "bayes", "early_terminate": {"type": "asha"}},
     "bayes-guard": {"method": "bayes", "early_terminate": {"type": "asha", "guard": True}},
+    "grid-stop": {"method": "grid", "early_terminate": {"type": "asha"}},
+    "grid-guard": {"method": "grid", "early_terminate": {"type": "asha", "guard": True}},
     "asha": {"method": "asha", "budget": {"parameter": "epochs"}},
     "asha-guard": {"method": "asha", "budget": {"parameter": "epochs", "guard": True}},
 }

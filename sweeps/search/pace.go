@@ -1,0 +1,151 @@
+package search
+
+import (
+	"fmt"
+	"math"
+	"slices"
+)
+
+// A trial's pace is the gain of its best value over the second half of its curve so far. The trial can catch up if, keeping that pace to the
+// end, it would reach the value that the leader had at the present position. A comparison with the leader's final value would stop
+// most trials whose learning rate has yet to decay.
+
+// minShare is the share of a curve that must have passed before it has a pace. The first two of thousands of values show only noise.
+const minShare = 0.04
+
+// judgePace stops a trial unless the mean of its configuration's seeds can catch up.
+func (p *Pruner) judgePace(t *training) Verdict {
+	at := p.position(t.latest)
+	leader := p.leaderOf(t, at)
+	if leader == nil {
+		return Verdict{}
+	}
+	end := p.endOf(t, leader.complete[0], at)
+	if at.step < minShare*end {
+		return Verdict{}
+	}
+	var best, projected, target mean
+	for _, seed := range t.seeds.trials {
+		if p.position(seed.latest).compare(at) < 0 || seed.latest.n == 0 {
+			if seed.ended {
+				continue
+			}
+			return Verdict{} // the slowest seed decides
+		}
+		now := p.sampleAt(seed, at)
+		half := halfway(seed.samples, now)
+		if half.n == 0 {
+			return Verdict{}
+		}
+		best.add(now.best)
+		projected.add(now.best + p.extrapolate(now.best-half.best, half, now, end))
+	}
+	for _, seed := range leader.complete {
+		if then := p.sampleAt(seed, at); then.n > 0 {
+			target.add(then.best)
+		}
+	}
+	if target.count == 0 || projected.value() <= target.value() {
+		return Verdict{}
+	}
+	subject := "its best value"
+	if best.count > 1 {
+		subject = fmt.Sprintf("the mean best value of %d seeds", best.count)
+	}
+	return stop("at %s, %s is %.6g, and at its present pace it would end at %.6g, short of the %.6g that trial %d had by then",
+		p.describe(t, at), subject, cost(best.value()), cost(projected.value()), cost(target.value()), leader.complete[0].index)
+}
+
+// mean is a running mean.
+type mean struct {
+	sum   float64
+	count int
+}
+
+func (m *mean) add(value float64) {
+	m.sum += value
+	m.count++
+}
+
+func (m *mean) value() float64 { return m.sum / float64(m.count) }
+
+// leaderOf returns the best complete configuration that could replace a trial, or nil. The trial must not be able to catch up with it
+// in another objective either.
+func (p *Pruner) leaderOf(t *training, at position) *seeds {
+	isRival := p.rivalsOf(t)
+	for _, s := range p.guard.leaders {
+		if slices.ContainsFunc(s.complete, func(other *training) bool { return isRival(other) && !p.gainsInOtherObjective(t, other, at) }) {
+			return s
+		}
+	}
+	return nil
+}
+
+// gainsInOtherObjective reports whether a trial's pace in a further objective would take it past the present value of a complete trial.
+func (p *Pruner) gainsInOtherObjective(t, other *training, at position) bool {
+	for _, g := range p.criteria.Goals {
+		own, theirs := t.sides[g.Name], other.sides[g.Name]
+		half := halfway(own.samples, own.latest)
+		if half.n == 0 || theirs.latest.n == 0 {
+			continue
+		}
+		projected := own.latest.value + p.extrapolate(own.latest.value-half.value, half, own.latest, p.endOf(t, other, at))
+		if g.Goal.Better(projected, p.sideValueAt(theirs, p.position(own.latest))) {
+			return true
+		}
+	}
+	return false
+}
+
+// halfway returns the last sample in the first half of the curve up to now. Its n is 0 if there is none.
+func halfway(samples []sample, now sample) sample {
+	for _, s := range slices.Backward(samples) {
+		if s.curve == now.curve && s.n <= now.n/2 {
+			return s
+		}
+	}
+	return sample{}
+}
+
+// extrapolate returns the change from now to the end of a curve, at the pace of the change since half.
+func (p *Pruner) extrapolate(change float64, half, now sample, end float64) float64 {
+	if change == 0 {
+		return 0
+	}
+	from, to := p.position(half).step, p.position(now).step
+	return change / (to - from) * (end - to)
+}
+
+// endOf returns the step at which a trial's present curve may end: where the longest complete one did, or later if its length parameter is
+// larger than that of the leader. A trial that has outlasted these may run as long again.
+func (p *Pruner) endOf(t, leader *training, at position) float64 {
+	end := p.endOfCurve(at.curve)
+	for name, length := range t.Lengths {
+		if theirs := leader.Lengths[name]; theirs > 0 {
+			end = max(end, p.lastStep(leader, at.curve)*float64(length)/float64(theirs))
+		}
+	}
+	if end <= at.step {
+		return 2 * at.step
+	}
+	return end
+}
+
+// endOfCurve returns the last step that any complete trial has on a curve.
+func (p *Pruner) endOfCurve(curve int) float64 {
+	end, isCached := p.guard.ends[curve]
+	if isCached {
+		return end
+	}
+	for _, s := range p.guard.leaders {
+		for _, t := range s.complete {
+			end = max(end, p.lastStep(t, curve))
+		}
+	}
+	p.guard.ends[curve] = end
+	return end
+}
+
+func (p *Pruner) lastStep(t *training, curve int) float64 {
+	return p.position(p.sampleAt(t, position{curve: curve, step: math.Inf(1)})).step
+}
