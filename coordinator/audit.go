@@ -140,7 +140,7 @@ func (c *Coordinator) auditEntryOf(state *dispatch.State, ev dispatch.Event) *sw
 			a.Verb = "discard --undo"
 		}
 		for _, m := range e.Of {
-			a.Detail += fmt.Sprintf(" %d", m.Ref.Index)
+			a.Detail += fmt.Sprintf(" %d", m.Ref.Index) // prunerHistory reads these
 		}
 		return a
 	case dispatch.Rerun:

@@ -2,7 +2,8 @@ package coordinator
 
 import (
 	"slices"
-	"time"
+	"strconv"
+	"strings"
 
 	"swath/sweeps"
 	"swath/sweeps/search"
@@ -39,17 +40,15 @@ func (h prunerHistory) partOf(t *sweeps.Trial, attempts []sweeps.PastAttempt, i 
 		}
 		return part
 	}
-	verb, nextStart := "rerun", time.Time{}
-	if !isLatest {
-		nextStart = attempts[i+1].Started
-	} else if t.Discarded() {
-		verb = "discard"
+	endsIt := func(e sweeps.AuditEntry) bool {
+		if isLatest && t.Discarded() {
+			return e.Verb == "discard" && slices.Contains(strings.Fields(e.Detail), strconv.FormatInt(t.Index, 10))
+		}
+		// The entry of a rerun does not list its trials. The last one before the next attempt is the latest that can be meant.
+		return e.Verb == "rerun" && (isLatest || attempts[i+1].Started.IsZero() || !e.At.After(attempts[i+1].Started))
 	}
 	part.Until = a.Ended
-	isEarlyEnough := func(e sweeps.AuditEntry) bool {
-		return e.Verb == verb && (nextStart.IsZero() || !e.At.After(nextStart))
-	}
-	if last := slices.IndexFunc(h.entries, isEarlyEnough); last >= 0 {
+	if last := slices.IndexFunc(h.entries, endsIt); last >= 0 {
 		part.Until = h.entries[last].At
 	}
 	return part

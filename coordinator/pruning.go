@@ -46,7 +46,13 @@ func (e *earlyStopper) beginCurve(t *sweeps.Trial, curve *judgedCurve) {
 		curve.judged = max(curve.judged, parent.values)
 	}
 	e.curves[t.Index] = curve
-	e.pruner.Begin(t.Index, e.file.Entrant(t.Index, t.Params, t.Origin.Kind))
+	entrant := e.file.Entrant(t.Index, t.Params, t.Origin.Kind)
+	for _, a := range t.Past {
+		if a.Outcome.Class.Finishes() {
+			entrant.Reruns++
+		}
+	}
+	e.pruner.Begin(t.Index, entrant)
 	e.pruner.Recall(t.Index, curve.decided)
 }
 

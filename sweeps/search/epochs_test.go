@@ -1,6 +1,7 @@
 package search
 
 import (
+	"strings"
 	"testing"
 
 	"swath/sweeps"
@@ -33,8 +34,9 @@ func TestTrialsAreComparedByEpoch(t *testing.T) {
 				}
 				for offset, wantsStop := range map[float64]bool{-0.01: false, 5: true} {
 					p := NewPruner(rule)
-					train(p, 0, named("a"), epochCurve(first.stepsPerEpoch, first.interval, 0))
-					train(p, 1, named("b"), epochCurve(first.stepsPerEpoch, first.interval, 0))
+					train(p, 0, Entrant{Configuration: "a", Lengths: map[string]int64{"epochs": 8}}, epochCurve(first.stepsPerEpoch, first.interval, 0))
+					second := Entrant{Configuration: "b", Lengths: map[string]int64{"epochs": 8}}
+					train(p, 1, second, epochCurve(first.stepsPerEpoch, first.interval, 0))
 					if step := train(p, 2, named("c"), epochCurve(later.stepsPerEpoch, later.interval, offset)); (step > 0) != wantsStop {
 						t.Errorf("%+v: after %+v, a trial with %+v and an offset of %v is stopped at step %d", rule, first, later, offset, step)
 					}
@@ -47,5 +49,24 @@ func TestTrialsAreComparedByEpoch(t *testing.T) {
 		if train(p, 2, named("c"), restartingSteps(epochCurve(400, 400, 5), 400)) == 0 {
 			t.Errorf("%+v: if each epoch counts its own steps, a bad trial is not stopped", rule)
 		}
+	}
+}
+
+// An older worker sends no epochs, so nothing shows what the leader had at an epoch.
+func TestATrialWithoutEpochsIsNoLeaderByEpoch(t *testing.T) {
+	p, old := NewPruner(guardedASHA), epochCurve(100, 100, 0)
+	for i := range old {
+		old[i].LineEpoch = 0
+	}
+	train(p, 0, named("old"), old)
+	train(p, 1, Entrant{Configuration: "a", Exempt: true}, epochCurve(100, 100, 0.5))
+	stuck := epochCurve(200, 200, 0)
+	for i := range stuck {
+		stuck[i].Value = 1.6
+	}
+	p.Begin(2, named("b"))
+	p.Report(2, stuck[0])
+	if why := p.Report(2, stuck[1]).Why(sweeps.Minimize); !strings.Contains(why, "short of the 1 that trial 1 had") {
+		t.Errorf("the reason is %q", why)
 	}
 }

@@ -40,11 +40,13 @@ func TestGuardStopsOnlyTrialsThatCannotCatchUp(t *testing.T) {
 			curve []sweeps.Point
 			want  int64
 		}{
-			"a slow starter":     {straight(8.5, 0.5), 0},
-			"too slow a trial":   {straight(12, 11), 2},
-			"a stuck trial":      {straight(6, 6), 2},
-			"a diverging trial":  {diverging, 2},
-			"a trial that stops": {append(straight(9, 1)[:3], straight(7, 7)[3:]...), 5},
+			"a slow starter":        {straight(8.5, 0.5), 0},
+			"too slow a trial":      {straight(12, 11), 2},
+			"a stuck trial":         {straight(6, 6), 2},
+			"a diverging trial":     {diverging, 2},
+			"a trial with NaN":      {append(straight(5, 4)[:1], straight(math.NaN(), 0)[1:]...), 3},
+			"a trial that recovers": {append(straight(math.NaN(), 0)[:1], straight(5, 3)[1:]...), 0},
+			"a trial that stops":    {append(straight(9, 1)[:3], straight(7, 7)[3:]...), 5},
 		} {
 			p := NewPruner(rule)
 			train(p, 0, named("leader"), straight(5, 4))
@@ -52,6 +54,22 @@ func TestGuardStopsOnlyTrialsThatCannotCatchUp(t *testing.T) {
 			if got := train(p, 2, named(name), c.curve); got != c.want {
 				t.Errorf("%+v: %s was stopped at step %d, want %d", rule, name, got, c.want)
 			}
+		}
+	}
+}
+
+func TestNoiseDoesNotHideThePaceOfALongCurve(t *testing.T) {
+	for seed := range uint64(50) {
+		random, p := rand.New(rand.NewPCG(seed, 0)), NewPruner(guardedASHA)
+		noisy := func(loss shape) []sweeps.Point {
+			return sampled(400, func(share float64) float64 { return loss(share) + 0.02*random.NormFloat64() })
+		}
+		train(p, 0, named("leader"), noisy(func(share float64) float64 { return 0.5 + 0.4*math.Exp(-30*share) }))
+		if step := train(p, 1, named("slow"), noisy(func(share float64) float64 { return 1 - 0.8*share })); step > 0 {
+			t.Errorf("seed %d: the winner was stopped at step %d", seed, step)
+		}
+		if step := train(p, 2, named("stuck"), noisy(func(float64) float64 { return 1.5 })); step == 0 || step > 100 {
+			t.Errorf("seed %d: the stuck trial was stopped at step %d", seed, step)
 		}
 	}
 }
@@ -125,6 +143,17 @@ func TestGuardSparesATrialThatCatchesUpInAnotherObjective(t *testing.T) {
 		if got := run(1, 2, straight(9, 9-8*gain)); got != want {
 			t.Errorf("with a gain of %v per step, the trial is stopped: %t", gain, got)
 		}
+	}
+}
+
+func TestARerunSeedIsJudgedAgain(t *testing.T) {
+	p := NewPruner(guardedASHA)
+	train(p, 0, named("leader"), straight(1, 1))
+	train(p, 1, named("other"), straight(2, 2))
+	train(p, 2, named("other"), straight(2, 2))
+	train(p, 0, Entrant{Configuration: "leader", Reruns: 1, Exempt: true}, straight(3, 3))
+	if got := train(p, 1, Entrant{Configuration: "other", Reruns: 1}, straight(2, 2)); got != 0 {
+		t.Errorf("the stop of its other seed has ended the rerun at step %d", got)
 	}
 }
 

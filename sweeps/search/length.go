@@ -36,6 +36,7 @@ type lengths struct {
 	step     float64      // the last step of the first complete trial
 	// epochs and others record whether a trial did, or did not, report once per epoch. uneven records different last steps.
 	epochs, others, uneven bool
+	lacksEpochs            bool // a trial's lines had no epoch beside their step
 }
 
 func (l *lengths) add(t *training) {
@@ -43,6 +44,7 @@ func (l *lengths) add(t *training) {
 		l.complete, l.step = map[int]bool{}, t.latest.step
 	}
 	l.complete[t.reported] = true
+	l.lacksEpochs = l.lacksEpochs || t.latest.place.epoch == 0
 	l.uneven = l.uneven || l.step != t.latest.step
 	if !OnePerEpoch(t.Lengths, int64(t.latest.n)) {
 		l.others = true
@@ -53,9 +55,10 @@ func (l *lengths) add(t *training) {
 
 // perEpoch reports whether trials report once per epoch, with a step that counts batches. The n-th values are then at equal
 // progress, even if the batch size gives them different steps. The evidence is a parameter for the epochs, or complete trials
-// that all have the same number of values but end at different steps.
+// that all have the same number of values but end at different steps. Printed epochs need no inference; see epochs.go.
 func (l *lengths) perEpoch() bool {
-	return l.epochs && !l.others || l.uneven && len(l.complete) == 1
+	isInferred := (l.epochs && !l.others) || (l.uneven && len(l.complete) == 1)
+	return isInferred && l.lacksEpochs
 }
 
 // AtEnd reports whether a trial has probably finished its training. No rule stops such a trial: that saves nothing, and loses

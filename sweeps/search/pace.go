@@ -10,8 +10,12 @@ import (
 // end, it would reach the value that the leader had at the present position. A comparison with the leader's final value would stop
 // most trials whose learning rate has yet to decay.
 
-// minShare is the share of a curve that must have passed before it has a pace. The first two of thousands of values show only noise.
-const minShare = 0.04
+const (
+	// denseCurve is the number of values beyond which the noise of a curve can hide its gain from one value to the next.
+	denseCurve = 50
+	// minShare is the share of a curve that must have passed before it has a pace: two values, unless it is dense.
+	minShare = 2.0 / denseCurve
+)
 
 // judgePace stops a trial unless the mean of its configuration's seeds can catch up.
 func (p *Pruner) judgePace(t *training) Verdict {
@@ -38,22 +42,43 @@ func (p *Pruner) judgePace(t *training) Verdict {
 			return Verdict{}
 		}
 		best.add(now.best)
-		projected.add(now.best + p.extrapolate(now.best-half.best, half, now, end))
+		change := now.best - half.best
+		if leader.complete[0].reported > denseCurve { // one lucky value could hide the gain of all later ones
+			change -= 3 * (now.variation - half.variation) / float64(now.n-half.n)
+		}
+		projected.add(now.best + p.extrapolate(change, half, now, end))
 	}
 	for _, seed := range leader.complete {
 		if then := p.sampleAt(seed, at); then.n > 0 {
 			target.add(then.best)
 		}
 	}
-	if target.count == 0 || projected.value() <= target.value() {
+	if projected.value() <= target.value() {
 		return Verdict{}
 	}
-	subject := "its best value"
+	subject, rival := "its best value", "trial"
+	if target.count > 1 {
+		rival = "the seeds of trial"
+	}
 	if best.count > 1 {
 		subject = fmt.Sprintf("the mean best value of %d seeds", best.count)
 	}
-	return stop("at %s, %s is %.6g, and at its present pace it would end at %.6g, short of the %.6g that trial %d had by then",
-		p.describe(t, at), subject, cost(best.value()), cost(projected.value()), cost(target.value()), leader.complete[0].index)
+	return stop("at %s, %s is %.6g, and at its present pace it would end at %.6g, short of the %.6g that %s %d had by then",
+		p.describe(t, at), subject, cost(best.value()), cost(projected.value()), cost(target.value()), rival, leader.complete[0].index)
+}
+
+// judgeDivergence stops a guarded trial if the second half of its curve so far has no finite value. Some scripts print NaN between their
+// validations, so that gap must also be longer than any of the best complete trial.
+func (p *Pruner) judgeDivergence(t *training) Verdict {
+	if p.guard == nil || len(p.guard.leaders) == 0 || p.AtEnd(t.index) {
+		return Verdict{}
+	}
+	leader := p.guard.leaders[0].complete[0]
+	needed := max(p.rule.Needs(), 2, (t.reported+1)/2, 2*leader.longestGap+1, int(minShare*float64(leader.reported)))
+	if t.gap < needed {
+		return Verdict{}
+	}
+	return stop("its last %d of %d values are NaN or infinite", t.gap, t.reported)
 }
 
 // mean is a running mean.
@@ -74,7 +99,10 @@ func (m *mean) value() float64 { return m.sum / float64(m.count) }
 func (p *Pruner) leaderOf(t *training, at position) *seeds {
 	isRival := p.rivalsOf(t)
 	for _, s := range p.guard.leaders {
-		if slices.ContainsFunc(s.complete, func(other *training) bool { return isRival(other) && !p.gainsInOtherObjective(t, other, at) }) {
+		if slices.ContainsFunc(s.complete, func(other *training) bool {
+			// A trial of an older worker has no epochs, so it may have no value at this position.
+			return p.sampleAt(other, at).n > 0 && isRival(other) && !p.gainsInOtherObjective(t, other, at)
+		}) {
 			return s
 		}
 	}

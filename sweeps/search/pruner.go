@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"sort"
 	"strconv"
@@ -47,6 +48,7 @@ type sample struct {
 	step        float64
 	tie         int // counts the earlier values with the same epoch, because printed epochs are rounded
 	place       epochPlace
+	variation   float64 // the sum of the distances between successive values
 	value, best float64 // best is the best value of the curve so far
 }
 
@@ -56,6 +58,7 @@ type Entrant struct {
 	Exempt        bool             // it is never stopped
 	Configuration string           // equal for trials that differ only in their seed or fold
 	Problem       string           // equal for trials that may be compared; see [Pruners]
+	Reruns        int              // how often a user has replaced its result
 }
 
 // training is a pruner's state for one trial.
@@ -66,9 +69,11 @@ type training struct {
 	sides    map[string]sideCurve // by metric
 	last     sweeps.Point         // as reported
 	reported int                  // the number of values, including NaN and infinities
-	result   bool                 // the last value was the trial's result
-	curve    int
-	origin   float64 // the step before the current curve, if the steps were numbered across curves
+	// gap counts the latest values in a row that are not finite, and longestGap is the most that there were.
+	gap, longestGap int
+	result          bool // the last value was the trial's result
+	curve           int
+	origin          float64 // the step before the current curve, if the steps were numbered across curves
 
 	// samples has every value up to the 40th, then one per 5 %, and those at bands, so that long curves stay small.
 	samples []sample
@@ -167,8 +172,12 @@ func (p *Pruner) Restore(trial int64, point sweeps.Point) {
 // trials that have not begun.
 func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
 	t := p.trials[trial]
-	if !p.take(t, point) || t.Exempt {
+	isFinite := p.take(t, point)
+	if t == nil || t.Exempt {
 		return Verdict{}
+	}
+	if !isFinite {
+		return p.judgeDivergence(t)
 	}
 	if p.guard != nil {
 		return p.judgeGuarded(t)
@@ -200,8 +209,11 @@ func (p *Pruner) take(t *training, point sweeps.Point) bool {
 	t.last = point
 	t.reported++
 	if !usable(point.Value) {
+		t.gap++
+		t.longestGap = max(t.longestGap, t.gap)
 		return false
 	}
+	t.gap = 0
 	p.record(t, point)
 	return true
 }
@@ -235,6 +247,7 @@ func (p *Pruner) record(t *training, point sweeps.Point) {
 	s := sample{curve: t.curve, n: 1, step: point.Progress() - t.origin, place: previous.place.next(point), value: point.Value, best: point.Value}
 	if previous.n > 0 && previous.curve == s.curve {
 		s.n, s.best = previous.n+1, min(s.best, previous.best)
+		s.variation = previous.variation + math.Abs(s.value-previous.value)
 		if point.HasEpoch && s.step == previous.step {
 			s.tie = previous.tie + 1
 		}
@@ -318,7 +331,7 @@ func (p *Pruner) sampleAt(t *training, at position) sample {
 		}
 		s = t.samples[i-1]
 	}
-	if s.curve != at.curve {
+	if s.curve != at.curve || math.IsInf(p.position(s).step, -1) {
 		return sample{}
 	}
 	return s
