@@ -1,6 +1,9 @@
 package smoke
 
-import "slices"
+import (
+	"math"
+	"slices"
+)
 
 // contestPruner is an early-stopping rule.
 type contestPruner struct {
@@ -37,6 +40,9 @@ func (c *contest) firstStop(t contestTrial, trials []contestTrial) int {
 	for i, s := range c.curve(t) {
 		isBetter := func(o contestTrial) bool {
 			return o.Params.dataset() == t.Params.dataset() && o.reached > i && c.curve(o)[i].acc > s.acc
+		}
+		if hasDiverged := c.stopRule.bySeeds && i > 0 && math.IsNaN(s.acc); hasDiverged { // only a guard stops these
+			return i + 1
 		}
 		if own := c.stopRule.stops; own != nil && own(c.curve(t)[:i+1]) || own == nil && slices.ContainsFunc(trials, isBetter) {
 			return i + 1

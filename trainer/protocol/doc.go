@@ -63,7 +63,7 @@
 //	result      If `true`, the line's `metrics` are the final result. They rank the trial, whatever it reported
 //	            before. The curves keep the earlier values.
 //	step        An integer. Early stopping also uses an `epoch` beside it.
-//	            If it is missing, an integer `epoch` is used, unless epochs are fractional. Without
+//	            Without a step, an integer `epoch` is used, unless epochs are fractional. Without
 //	            either, the step is the metric's previous step plus one, starting at 1.
 //	time        RFC 3339, or seconds since 1970. `timestamp` is an alias. Default: the time when the worker reads
 //	            the line.
