@@ -23,7 +23,7 @@ func AllocationEnd(ctx context.Context, now time.Time) time.Time {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	out, err := call(ctx, nil, nil, "squeue", "--noheader", "--jobs="+job, "--format=%L") // the time that is left
+	out, err := callWith(ctx, slurmEnviron(), nil, "squeue", "--noheader", "--jobs="+job, "--format=%L") // the time that is left
 	if err != nil {
 		return time.Time{}
 	}

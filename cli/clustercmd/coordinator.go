@@ -84,12 +84,17 @@ func (a *commands) coordinate(ctx context.Context, members bool, flags *pflag.Fl
 		return err
 	}
 	log := a.Logger(a.Stderr, slog.LevelInfo)
+	a.host.ServesLoginNodes = launcher != nil && members
 	s, page, err := a.host.Serve(a.Config.Listen, members, log, nil)
 	if err != nil {
 		return err
 	}
 	if err := sshhosts.RecordStart(a.App, flags, s); err != nil {
 		a.Warn("cannot record the coordinator's flags, so swath up would start it without them: %v", err)
+	}
+	ctx, err = s.WatchStopFile(ctx)
+	if err != nil {
+		a.Warn("other machines that share the home cannot stop this coordinator: %v", err)
 	}
 	ready := object{"event": "ready", "address": s.Addr, "home": a.Config.Home}
 	if url := home.PageAddress(a.Config.Home); url != "" {

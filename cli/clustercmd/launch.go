@@ -30,6 +30,7 @@ import (
 type queueOptions struct {
 	limit, slots int
 	idle         time.Duration
+	workDir      string
 	dryRun, once bool
 	args         []string // for the scheduler's commands
 
@@ -72,6 +73,7 @@ func (opt *queueOptions) addFlags(f *pflag.FlagSet) {
 	f.IntVar(&opt.slots, "slots", 1, "concurrent trials per worker")
 	f.DurationVar(&opt.idle, "idle-exit", time.Minute, "idle time after which a worker exits")
 	f.StringArray("label", nil, "add the label `NAME=VALUE` to the workers, which a sweep file can select with requires; repeatable")
+	f.StringVar(&opt.workDir, "workdir", "", "run trials in `DIR` if the submitter's directory does not exist on a worker's machine")
 	f.BoolVar(&opt.once, "once", false, "submit the missing jobs and exit, for example from cron")
 	f.BoolVar(&opt.dryRun, "dry-run", false, "print the jobs without submitting them")
 }
@@ -217,6 +219,9 @@ func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (
 	c := &cluster{cl: cl, kind: kind, name: name, dir: dir, addr: addr, worker: []string{
 		"worker", "--coordinator", addr, "--slots", strconv.Itoa(opt.slots), "--idle-exit", opt.idle.String(),
 	}}
+	if opt.workDir != "" {
+		c.worker = append(c.worker, "--workdir", opt.workDir)
+	}
 	for _, l := range a.Config.Labels {
 		c.worker = append(c.worker, "--label", l)
 	}

@@ -74,6 +74,14 @@ func stoppedFile(dir string) string { return filepath.Join(dir, "coordinator.sto
 // pageFile has the address of the home's dashboard.
 func pageFile(dir string) string { return filepath.Join(dir, "page.addr") }
 
+// peerPageFile has the address at which the coordinator serves its dashboard to other machines that share the home.
+func peerPageFile(dir string) string { return filepath.Join(dir, "page.peers") }
+
+// SavePeerPage records that address.
+func SavePeerPage(dir, addr string) error {
+	return writeLine(peerPageFile(dir), addr, "write the dashboard's address for other machines")
+}
+
 // loginFile has the address at which commands look for a coordinator, after a login.
 func loginFile(dir string) string { return filepath.Join(dir, "identities", "login") }
 

@@ -25,14 +25,14 @@ func CheckAdvertised(addr string) error {
 // that the user chose takes precedence, so the result is empty for it.
 func advertised(dir, addr string) string {
 	host, _, _ := net.SplitHostPort(addr) // without a host, the address is not local
-	if isOwnAddress(dir, addr) || host == "localhost" || net.ParseIP(host).IsLoopback() {
+	if IsOwnAddress(dir, addr) || host == "localhost" || net.ParseIP(host).IsLoopback() {
 		return readLine(advertiseFile(dir))
 	}
 	return ""
 }
 
-// isOwnAddress reports whether addr is the recorded address of the home's coordinator, which may run on another machine.
-func isOwnAddress(dir, addr string) bool {
+// IsOwnAddress reports whether addr is the recorded address of the home's coordinator, which may run on another machine.
+func IsOwnAddress(dir, addr string) bool {
 	reached, _ := Reach(dir) // empty if this machine cannot reach it
 	return addr == Address(dir) || addr == reached
 }

@@ -12,6 +12,7 @@ import (
 
 	"swath/coordinator/access"
 	"swath/internal/fileio"
+	"swath/launch"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -222,7 +223,7 @@ func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Cl
 	}
 	c.Member = i != nil
 	c.identity, c.file = i, file
-	if file == ownerFile(r.Home) || isOwnAddress(r.Home, addr) {
+	if file == ownerFile(r.Home) || IsOwnAddress(r.Home, addr) {
 		c.Advertised = advertised(r.Home, addr)
 	}
 	_ = c.KeepMember(context.Background()) // there is a month left to try again
@@ -230,14 +231,23 @@ func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Cl
 }
 
 // addresses returns a function with the addresses at which the coordinator at addr may be by now: that of the last login, if it was to the
-// same coordinator, and that of the home's coordinator, if it is that one. The last login may also be to another coordinator, which only a
+// same coordinator, and that of the coordinator of this home or of a job's launcher, if it is that one.
+// The last login may also be to another coordinator, which only a
 // member can tell. The address in a service's token is older than a login.
 func (r Route) addresses(addr string, i *wire.Identity) func() []string {
-	own, _ := Reach(r.Home)
+	wasAt := map[string]string{} // by home
+	homes := slices.DeleteFunc([]string{r.Home, launch.LauncherHome()}, func(dir string) bool { return dir == "" })
+	for _, dir := range homes {
+		wasAt[dir], _ = Reach(dir)
+	}
 	return func() []string {
 		list := []string{addr}
-		if now, err := Reach(r.Home); err == nil && now != "" && now != addr && (i != nil || own == addr) {
-			list = append(list, now)
+		for _, dir := range homes {
+			now, _ := Reach(dir) // empty if this machine cannot reach it
+			mayBeOurs := i != nil || wasAt[dir] == addr
+			if now != "" && mayBeOurs && !slices.Contains(list, now) {
+				list = append(list, now)
+			}
 		}
 		switch login := r.TokenLogin(); {
 		case i == nil || login == "" || slices.Contains(list, login):

@@ -46,7 +46,7 @@ func identity(dir, addr string, role sweeps.Role) (*wire.Identity, string, error
 	for _, role := range roles {
 		list = append(list, identityFile(dir, addr, role))
 	}
-	own := isOwnAddress(dir, addr)
+	own := IsOwnAddress(dir, addr)
 	if own {
 		list = slices.Insert(list, 0, ownerFile(dir))
 	} else { // addr may be another name of the home's coordinator

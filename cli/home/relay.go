@@ -82,6 +82,11 @@ func OwnDashboard(dir string) (*url.URL, *tls.Config, error) {
 		return nil, nil, fmt.Errorf("%w: the coordinator serves no dashboard\nhint: restart it with --http 127.0.0.1:7421", sweeps.ErrUnavailable)
 	}
 	_, elsewhere := reach(page.Host, Machine(dir))
+	if peers := readLine(peerPageFile(dir)); elsewhere != nil && peers != "" {
+		if addr, err := reach(peers, Machine(dir)); err == nil {
+			page = &url.URL{Scheme: "https", Host: addr}
+		}
+	}
 	owner, _, _ := identity(dir, Address(dir), sweeps.RoleUser) // nil if the coordinator has no TLS
 	switch {
 	case page.Scheme == "https" && owner != nil:
@@ -89,8 +94,18 @@ func OwnDashboard(dir string) (*url.URL, *tls.Config, error) {
 	case page.Scheme == "http" && elsewhere == nil && (owner == nil || access.Listening(page.Host).Known):
 		return page, nil, nil
 	}
-	return nil, nil, fmt.Errorf("%w: the dashboard on %s cannot authenticate this SSH login\nhint: restart the coordinator with --listen 0.0.0.0:7420 --http 0.0.0.0:7421",
+	return nil, nil, fmt.Errorf("%w: the dashboard on %s cannot authenticate this login\nhint: restart the coordinator with --listen 0.0.0.0:7420 --http 0.0.0.0:7421",
 		sweeps.ErrUnavailable, Machine(dir))
+}
+
+// IsDashboardElsewhere reports whether the home's dashboard accepts only connections from another machine.
+func IsDashboardElsewhere(dir string) bool {
+	page, err := url.Parse(PageAddress(dir))
+	if err != nil {
+		return false
+	}
+	_, err = reach(page.Host, Machine(dir))
+	return err != nil
 }
 
 // rawConn opens another connection to what the client is connected to.

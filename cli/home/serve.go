@@ -126,6 +126,7 @@ func Serve(dir string, o Options) (*Server, error) {
 	_ = os.Remove(ownerFile(dir)) // left by a coordinator that was killed
 	_ = os.Remove(runFile(dir))   // likewise
 	_ = os.Remove(pageFile(dir))  // likewise, and this coordinator may serve no dashboard
+	_ = os.Remove(peerPageFile(dir))
 	_ = os.Remove(advertiseFile(dir))
 	ofCalls, ofPages, err := o.members(dir)
 	if err != nil {

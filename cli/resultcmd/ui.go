@@ -88,6 +88,9 @@ func (a *commands) ui(ctx context.Context, path string, opt uiOptions) error {
 		if base == "" {
 			return fmt.Errorf("%w: the swath process that uses %s serves no dashboard\nhint: restart it without --http off", sweeps.ErrUnavailable, a.Config.Home)
 		}
+		if a.Config.HTTPURL == "" && home.IsDashboardElsewhere(a.Config.Home) {
+			return a.host.ServePeer(ctx, show)
+		}
 		if a.Config.HTTPURL != "" {
 			base = strings.TrimSuffix(a.Config.HTTPURL, "/")
 		}

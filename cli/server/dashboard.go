@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/coordinator"
 	"swath/coordinator/access"
@@ -43,6 +44,8 @@ func (a *Host) AddInsecureFlag(f *pflag.FlagSet) {
 type Dashboard struct {
 	*Host
 	log      *slog.Logger
+	listenAt string            // as in --http
+	proxyURL string            // as in --http-url
 	listener net.Listener      // since Listen
 	public   *url.URL          // since Listen; nil without a reverse proxy
 	idle     web.Idle          // nil if a coordinator runs in this process
@@ -50,14 +53,17 @@ type Dashboard struct {
 	members  *access.Authority // nil if there are none
 	server   *web.Server
 	http     *http.Server
+	peers    *Dashboard // its encrypted twin for other login nodes; nil if there is none
 }
 
-func (a *Host) newDashboard(log *slog.Logger) *Dashboard { return &Dashboard{Host: a, log: log} }
+func (a *Host) newDashboard(log *slog.Logger) *Dashboard {
+	return &Dashboard{Host: a, log: log, listenAt: a.Config.HTTP, proxyURL: a.Config.HTTPURL}
+}
 
 // Listen opens the port of the dashboard. If the port is taken, another one is used, and the user is told if the first
 // was set explicitly. Only a malformed address is an error.
 func (p *Dashboard) Listen() error {
-	wanted := cmp.Or(p.Config.HTTP, DefaultDashboardAddress)
+	wanted := cmp.Or(p.listenAt, DefaultDashboardAddress)
 	host, port, err := net.SplitHostPort(wanted)
 	if err != nil {
 		return fmt.Errorf("--http %s: expected HOST:PORT or off", wanted)
@@ -79,7 +85,7 @@ func (p *Dashboard) Listen() error {
 	if p.listener, anyErr = net.Listen("tcp", net.JoinHostPort(host, "0")); anyErr != nil {
 		return fmt.Errorf("cannot serve the dashboard on %s: %w\nhint: choose another address with --http HOST:PORT, or turn the dashboard off with --http off", wanted, err)
 	}
-	if p.Config.HTTP != "" {
+	if p.listenAt != "" {
 		p.Warn("cannot serve the dashboard on %s (%v); using another port", wanted, err)
 	}
 	return nil
@@ -87,12 +93,12 @@ func (p *Dashboard) Listen() error {
 
 // readPublic checks --http-url. host is that of --http.
 func (p *Dashboard) readPublic(host string) error {
-	if p.Config.HTTPURL == "" {
+	if p.proxyURL == "" {
 		return nil
 	}
-	u, err := url.Parse(strings.TrimSuffix(p.Config.HTTPURL, "/"))
+	u, err := url.Parse(strings.TrimSuffix(p.proxyURL, "/"))
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery+u.Fragment != "" {
-		return fmt.Errorf("--http-url %s: expected an address such as https://hub.example/user/anna/proxy/7421", p.Config.HTTPURL)
+		return fmt.Errorf("--http-url %s: expected an address such as https://hub.example/user/anna/proxy/7421", p.proxyURL)
 	}
 	if p.public = u; !isLoopback(host) {
 		p.Note("note: the connection between the reverse proxy and the dashboard is not encrypted")
@@ -101,24 +107,45 @@ func (p *Dashboard) readPublic(host string) error {
 }
 
 // HasMembers reports whether other machines can reach the dashboard, directly or through a reverse proxy. Their browsers need a key.
-func (p *Dashboard) HasMembers() bool { return p.encrypts() || p.Config.HTTPURL != "" && !p.Insecure }
+func (p *Dashboard) HasMembers() bool { return p.encrypts() || p.proxyURL != "" && !p.Insecure }
 
 // encrypts reports whether the dashboard uses TLS. It leaves that to a reverse proxy, because proxies would not trust its certificate.
 func (p *Dashboard) encrypts() bool {
-	host, _, _ := net.SplitHostPort(cmp.Or(p.Config.HTTP, DefaultDashboardAddress)) // Listen reports a malformed address
-	return !isLoopback(host) && !p.Insecure && p.Config.HTTPURL == ""
+	host, _, _ := net.SplitHostPort(cmp.Or(p.listenAt, DefaultDashboardAddress)) // Listen reports a malformed address
+	return !isLoopback(host) && !p.Insecure && p.proxyURL == ""
 }
 
 // Serve serves the dashboard of a coordinator in this process, and returns its address.
 func (p *Dashboard) Serve(c *coordinator.Coordinator, members *access.Authority) string {
+	p.serve(c, members)
+	if p.ServesLoginNodes && !p.encrypts() {
+		if err := p.serveLoginNodes(c, members); err != nil {
+			p.Warn("swath ui will not work on other machines that share the home: %v", err)
+		}
+	}
+	return p.url
+}
+
+func (p *Dashboard) serve(c *coordinator.Coordinator, members *access.Authority) {
 	p.build(members, func(context.Context) (*coordinator.Coordinator, func(), error) { return c, func() {}, nil })
 	p.start()
-	return p.url
+}
+
+// serveLoginNodes serves the dashboard on a free port of the coordinator's own address too, with TLS and for members only.
+func (p *Dashboard) serveLoginNodes(c *coordinator.Coordinator, members *access.Authority) error {
+	host, _, _ := net.SplitHostPort(p.Config.Listen) // the coordinator listens there
+	peers := &Dashboard{Host: p.Host, log: p.log, listenAt: net.JoinHostPort(host, "0")}
+	if err := peers.Listen(); err != nil {
+		return err
+	}
+	peers.serve(c, members)
+	p.peers = peers
+	return home.SavePeerPage(p.Config.Home, peers.listener.Addr().String())
 }
 
 // build makes the servers of the dashboard. open returns the coordinator to ask, and a function that releases it.
 func (p *Dashboard) build(members *access.Authority, open func(context.Context) (*coordinator.Coordinator, func(), error)) {
-	host, _, _ := net.SplitHostPort(p.Config.HTTP) // Listen has checked the address
+	host, _, _ := net.SplitHostPort(p.listenAt) // Listen has checked the address
 	at := p.listener.Addr().String()
 	hosts := append(web.Hostname(), strings.ToLower(host))
 	if name, _, err := net.SplitHostPort(p.Advertise); err == nil {
@@ -202,6 +229,9 @@ const TokenFragment = "#key="
 
 // Close stops the dashboard, once the open pages have the final state. They retry, and connect to the next dashboard at the same address.
 func (p *Dashboard) Close() {
+	if p.peers != nil {
+		p.peers.Close()
+	}
 	if p.http == nil {
 		_ = p.listener.Close() // nobody was served
 		return

@@ -5,12 +5,14 @@ import "swath/cli/app"
 // Host starts servers in this process.
 type Host struct {
 	*app.App
-	Insecure   bool   // serve without TLS and authentication
-	HideTokens bool   // print no tokens, because others can read the output
-	Advertise  string // the address of --advertise; empty for none
-	Restored   string // the backup of --restore; empty for none
-	Standalone bool   // see home.Options
-	inRun      bool   // the worker is in its coordinator's process
+	Insecure bool // serve without TLS and authentication
+	// ServesLoginNodes makes the dashboard reachable for `swath ui` on other machines that share the home.
+	ServesLoginNodes bool
+	HideTokens       bool   // print no tokens, because others can read the output
+	Advertise        string // the address of --advertise; empty for none
+	Restored         string // the backup of --restore; empty for none
+	Standalone       bool   // see home.Options
+	inRun            bool   // the worker is in its coordinator's process
 
 	CoordinatorID string // see worker.Config
 }

@@ -82,16 +82,20 @@ func (a *Host) relayDashboard(ctx context.Context) error {
 			stored.ServeHTTP(w, r)
 			return
 		}
-		to, config, err := home.OwnDashboard(dir) // a restart may change both
-		if err != nil {
-			web.Unavailable(w, r, err)
-			return
-		}
-		forward(to, &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).ServeHTTP(w, r)
+		forwardToOwnDashboard(dir, w, r)
 	})
 	_ = server.Serve(&oneConn{conn: launch.StreamConn(a.Stdin, a.Stdout, done)}) // it returns once it has accepted the connection
 	<-ctx.Done()
 	return nil
+}
+
+func forwardToOwnDashboard(dir string, w http.ResponseWriter, r *http.Request) {
+	to, config, err := home.OwnDashboard(dir) // a restart may change both
+	if err != nil {
+		web.Unavailable(w, r, err)
+		return
+	}
+	forward(to, &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).ServeHTTP(w, r)
 }
 
 // oneConn is a listener that has a single connection.
@@ -126,18 +130,53 @@ func forward(to *url.URL, transport http.RoundTripper) *httputil.ReverseProxy {
 	}
 }
 
-// ServeRemote serves the dashboard of a remote home on a local port, until ctx is done or a login is rejected. It calls show with the
-// address and the secret. Without a secret, every account of this machine would have the user's rights on the server.
-func (a *Host) ServeRemote(ctx context.Context, m home.Remote, show func(url, key string)) error {
+// listenLocally opens the port at which swath ui shows the dashboard of another machine.
+func (a *Host) listenLocally() (*Dashboard, error) {
 	p := a.newDashboard(a.Logger(a.Stderr, slog.LevelWarn))
 	if a.Config.HTTPURL != "" {
-		return fmt.Errorf("%w: --http-url does not apply to the dashboard of an SSH login\nhint: start the coordinator with it instead", sweeps.ErrInvalid)
+		return nil, fmt.Errorf("%w: --http-url does not apply to the dashboard of another machine\nhint: start the coordinator with it instead", sweeps.ErrInvalid)
 	}
 	if p.HasMembers() {
-		return fmt.Errorf("%w: --http %s: swath ui serves only this machine\nhint: use a loopback address, such as %s",
+		return nil, fmt.Errorf("%w: --http %s: swath ui serves only this machine\nhint: use a loopback address, such as %s",
 			sweeps.ErrInvalid, a.Config.HTTP, DefaultDashboardAddress)
 	}
-	if err := p.Listen(); err != nil {
+	return p, p.Listen()
+}
+
+// serveProxy shows the dashboard of a place until ctx is done. It calls show with the address and a secret. Without the secret, every
+// account of this machine would have the user's rights there.
+func (p *Dashboard) serveProxy(ctx context.Context, place string, proxy http.Handler, show func(url, key string)) {
+	key, addr := rand.Text(), p.listener.Addr().String()
+	server := &http.Server{Handler: web.RequireKey(key, addr, proxy), ReadHeaderTimeout: 10 * time.Second}
+	go func() { _ = server.Serve(p.listener) }() // it ends with Close
+	defer func() { _ = server.Close() }()
+	p.Note("showing the dashboard of %s until you press Ctrl-C", place)
+	show("http://"+addr, TokenFragment+key)
+	<-ctx.Done()
+}
+
+// ServePeer serves the dashboard of the home's coordinator, which runs on another machine, on a local port until ctx is done.
+func (a *Host) ServePeer(ctx context.Context, show func(url, key string)) error {
+	dir := a.Config.Home
+	if _, _, err := home.OwnDashboard(dir); err != nil {
+		return err
+	}
+	p, err := a.listenLocally()
+	if err != nil {
+		return err
+	}
+	defer p.Close()
+	p.serveProxy(ctx, home.Machine(dir), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.Header.Set(web.AtRootHeader, "true")
+		forwardToOwnDashboard(dir, w, r)
+	}), show)
+	return nil
+}
+
+// ServeRemote serves the dashboard of a remote home on a local port, until ctx is done or a login is rejected.
+func (a *Host) ServeRemote(ctx context.Context, m home.Remote, show func(url, key string)) error {
+	p, err := a.listenLocally()
+	if err != nil {
 		return err
 	}
 	defer p.Close()
@@ -156,13 +195,7 @@ func (a *Host) ServeRemote(ctx context.Context, m home.Remote, show func(url, ke
 		return conn, err
 	}}
 	defer transport.CloseIdleConnections()
-	key, addr := rand.Text(), p.listener.Addr().String()
-	server := &http.Server{Handler: web.RequireKey(key, addr, forward(&url.URL{Scheme: "http", Host: "relay"}, transport)), ReadHeaderTimeout: 10 * time.Second}
-	go func() { _ = server.Serve(p.listener) }() // it ends with Close
-	defer func() { _ = server.Close() }()
-	a.Note("showing the dashboard of %s until you press Ctrl-C", m.Address())
-	show("http://"+addr, TokenFragment+key)
-	<-ctx.Done()
+	p.serveProxy(ctx, m.Address(), forward(&url.URL{Scheme: "http", Host: "relay"}, transport), show)
 	if err := link.Err(); errors.Is(err, launch.ErrRejected) {
 		return err
 	}

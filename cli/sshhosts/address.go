@@ -13,19 +13,19 @@ import (
 // This file chooses the address of a coordinator.
 
 // withFreePort is withAddress, but gives up a port that swath itself had chosen if someone has taken it while the coordinator was down.
-func (a *commands) withFreePort(r coordinatorRequest, last, next home.Start, running bool) (_ home.Start, problem string) {
+func (a *commands) withFreePort(r coordinatorRequest, last, next home.Start, process coordinatorProcess) (_ home.Start, problem string) {
 	record := filepath.Join(a.upDir(), "automatic-address")
 	automatic, _ := os.ReadFile(record) // there is none if the user has named the port
 	listen := flagValues(next.Flags).value("listen")
 	wasAutomatic := r.Flags.value("listen") == "" && listen == string(automatic)
-	next = a.withAddress(last, next, r.Server, running)
+	next = a.withAddress(last, next, r.Server, process.isRunning)
 	flags := flagValues(next.Flags)
 	addr := flags.value("listen")
 	if addr == "" || addr == listen && !wasAutomatic {
 		_ = os.Remove(record)
 		return next, ""
 	}
-	if !running && freeAddress(addr, "") == "" {
+	if !process.isRunning && freeAddress(addr, "") == "" {
 		host, _, _ := net.SplitHostPort(addr) // the coordinator reports a malformed address
 		next.Address = freeAddress(net.JoinHostPort(host, "0"), addr)
 		problem = fmt.Sprintf("%s is in use, so the coordinator moves to %s; workers that were started by hand need the new port", addr, next.Address)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -16,7 +15,7 @@ import (
 	"swath/launch"
 )
 
-// This file starts, upgrades and stops the coordinator of a home on this machine. With --on, swath up runs it on the server.
+// This file starts, upgrades and stops the coordinator of a home. With --on, swath up runs it on the server.
 
 // coordinatorRequest is the desired state of a coordinator.
 type coordinatorRequest struct {
@@ -83,29 +82,42 @@ func (a *commands) stopCoordinator(ctx context.Context, r coordinatorRequest) (r
 	if reply.Launches = home.Launcher(a.Config.Home) != ""; reply.Launches && r.UnlessLaunches {
 		return reply, nil
 	}
-	_, running, _ := a.upCoordinator().Running() // Stop reports the error
-	if isUnmanaged := !running && home.InUse(a.Config.Home); reply.Launches && !isUnmanaged {
+	process, err := a.findCoordinator()
+	if err := errors.Join(err, process.checkStop()); err != nil {
+		return reply, err
+	}
+	if isUnmanaged := !process.isRunning && hasLiveHolder(a.Config.Home); reply.Launches && !isUnmanaged {
 		defer a.endJobs(ctx, r, &reply)()
 	}
-	stopped, err := a.upCoordinator().Stop(ctx, syscall.SIGTERM)
-	if stopped {
+	err = process.stop(ctx)
+	if err == nil && process.isRunning {
 		home.ExpectNoRestart(a.Config.Home)
 		reply.Change = coordinatorStopped
 	}
 	return reply, errors.Join(err, removeBootScript(a.upCoordinator()))
 }
 
+// hasLiveHolder reports whether a process uses the home. A coordinator that has just died on another machine does not count.
+func hasLiveHolder(dir string) bool {
+	if !home.InUse(dir) {
+		return false
+	}
+	_, isAlive := fileio.LiveHolder(dir)
+	return isAlive
+}
+
 // ensureCoordinator starts a coordinator, or replaces the running one if it is older or has other flags. Trials keep running meanwhile.
 func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) (reply coordinatorReply, err error) {
-	dir, b := a.Config.Home, a.upCoordinator()
+	dir := a.Config.Home
 	program, err := os.Executable()
 	if err != nil {
 		return reply, fmt.Errorf("find the swath binary: %w", err)
 	}
-	_, running, err := b.Running()
-	if elsewhere := (*launch.ElsewhereError)(nil); err != nil && !errors.As(err, &elsewhere) {
-		return reply, fmt.Errorf("check for a running coordinator: %w", err)
+	process, err := a.findCoordinator()
+	if err != nil {
+		return reply, err
 	}
+	running := process.isRunning
 	last := home.LastStart(dir)
 	next := home.Start{Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: flagValues(last.Flags).with(r.Flags.withAbsolutePaths())}
 	if !running {
@@ -130,7 +142,7 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	}
 	reply.Launches = flagValues(next.Flags).launches()
 	r.Server = r.Server || reply.Launches // jobs connect directly
-	next, problem = a.withFreePort(r, last, next, running)
+	next, problem = a.withFreePort(r, last, next, process)
 	if problem != "" {
 		reply.Problems = append(reply.Problems, problem)
 	}
@@ -152,8 +164,18 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	if running && !next.Binary.Exists() {
 		return reply, fmt.Errorf("cannot restart the coordinator with other flags, because its binary has been replaced: %s", problem)
 	}
+	if err := process.checkStop(); err != nil {
+		return reply, err
+	}
 	if flagValues(last.Flags).launches() && !reply.Launches { // swath down would no longer know of them
 		defer a.endJobs(ctx, r, &reply)()
+	}
+	if process.elsewhere != nil { // it moves here, where its port may be taken
+		next, problem = a.withFreePort(r, last, next, coordinatorProcess{})
+		reply.Flags = flagValues(next.Flags).String()
+		if problem != "" {
+			reply.Problems = append(reply.Problems, problem)
+		}
 	}
 	var login []string
 	if r.remote && (reply.Launches || flagValues(last.Flags).launches()) {
@@ -164,12 +186,12 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	if !running {
 		return reply, a.startCoordinator(ctx, next, login)
 	}
-	return reply, a.replaceCoordinator(ctx, last, next, login)
+	return reply, a.replaceCoordinator(ctx, process, last, next, login)
 }
 
-// unmanagedProblems says what swath up cannot do to a coordinator that it has not started on this machine.
+// unmanagedProblems says what swath up cannot do to a coordinator that it has not started.
 func (a *commands) unmanagedProblems(last, next home.Start) (problems []string) {
-	const cause = "swath up did not start it on this machine\nhint: stop that process, and repeat this command; running trials continue"
+	const cause = "swath up did not start it\nhint: stop that process, and repeat this command; running trials continue"
 	build := home.Running(a.Config.Home).Build
 	if order, known := build.Compare(next.Build); known && order < 0 && !home.ServedByRun(a.Config.Home) {
 		problems = append(problems, fmt.Sprintf("the coordinator runs %s, and is not upgraded, because %s", build, cause))
@@ -195,9 +217,9 @@ func withoutDowngrade(last, next home.Start, running bool) (_ home.Start, proble
 }
 
 // replaceCoordinator stops the running coordinator and starts the next. If that fails, it starts the previous one again.
-func (a *commands) replaceCoordinator(ctx context.Context, last, next home.Start, login []string) error {
+func (a *commands) replaceCoordinator(ctx context.Context, process coordinatorProcess, last, next home.Start, login []string) error {
 	ctx = context.WithoutCancel(ctx) // an interruption must not leave the home without a coordinator
-	if _, err := a.upCoordinator().Stop(ctx, syscall.SIGTERM); err != nil {
+	if err := process.stop(ctx); err != nil {
 		return err
 	}
 	next.Dir = last.Dir
@@ -235,15 +257,19 @@ func (a *commands) startCoordinator(ctx context.Context, s home.Start, login []s
 
 // noteCoordinator reports what has happened to the coordinator at an address.
 func (a *commands) noteCoordinator(reply coordinatorReply, addr, dir string) {
+	trials := "; running trials continue"
+	if reply.Canceled > 0 { // noteJobs says what happens to them
+		trials = ""
+	}
 	switch reply.Change {
 	case coordinatorStarted:
 		a.Note("coordinator ready at %s (home %s)", addr, dir)
 	case coordinatorUpgraded:
-		a.Note("coordinator at %s upgraded; running trials continue", addr)
+		a.Note("coordinator at %s upgraded%s", addr, trials)
 	case coordinatorReconfigured:
-		a.Note("coordinator at %s restarted with the new flags; running trials continue", addr)
+		a.Note("coordinator at %s restarted with the new flags%s", addr, trials)
 	case coordinatorRestarted:
-		a.Note("coordinator at %s restarted, because its launcher had stopped; running trials continue", addr)
+		a.Note("coordinator at %s restarted, because its launcher had stopped%s", addr, trials)
 	}
 	if reply.Flags != "" {
 		a.Note("coordinator: using %s", reply.Flags)

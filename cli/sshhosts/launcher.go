@@ -88,7 +88,7 @@ func (opt *upOptions) applyLauncher(hasHosts bool) error {
 	case given && !hasHosts:
 		for pair := range slices.Chunk(opt.workerFlags, 2) {
 			switch pair[0] {
-			case "--slots", "--idle-exit", "--label":
+			case "--slots", "--idle-exit", "--label", "--workdir":
 				v[launchWorkerFlag] = append(v[launchWorkerFlag], pair[0]+"="+pair[1])
 			case "--shared-checkpoints":
 				v["shared-checkpoints"] = pair[1:]

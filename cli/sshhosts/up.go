@@ -56,7 +56,7 @@ TLS, on port 7420 if that is free. The host needs no worker of its own.
 
 With --launch slurm, the coordinator submits a job for each worker that waiting trials need. Name the
 cluster's login node with --on, or run the command there. Arguments after -- go to sbatch. Without HOST,
---slots, --idle-exit and --label apply to the jobs.
+--slots, --idle-exit, --label and --workdir apply to the jobs.
 
 Run the command again to restart or upgrade the coordinator and the workers; trials keep running. A newer
 coordinator is never downgraded. It keeps its flags, such as --listen and --backup-to, until you pass new
@@ -316,7 +316,7 @@ func (s *upSession) noteLifetime() error {
 // upLocal returns a client of the coordinator when there is no server. If that is the home's own, upLocal starts or upgrades it.
 func (a *commands) upLocal(ctx context.Context, flags flagValues) (cl *home.Client, reply coordinatorReply, err error) {
 	cl, err = a.connect(ctx)
-	missing, own := errors.Is(err, sweeps.ErrUnavailable), err == nil && cl.Addr == home.Address(a.Config.Home)
+	missing, own := errors.Is(err, sweeps.ErrUnavailable), err == nil && home.IsOwnAddress(a.Config.Home, cl.Addr)
 	if a.Config.Coordinator != "" || !missing && !own {
 		if err == nil && len(flags) > 0 {
 			a.Warn("%s has no effect, because swath up does not manage the coordinator at %s", flags, cl.Addr)

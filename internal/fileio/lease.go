@@ -194,6 +194,24 @@ func LastHolder(dir string) (h Holder) {
 	return h
 }
 
+// LiveHolder returns the process that holds the lease, if it is alive. It compares no clocks: unless a lock shows the answer, it waits up
+// to StaleAfter for a heartbeat.
+func LiveHolder(dir string) (h Holder, isAlive bool) {
+	list := leaseNumbers(dir)
+	if len(list) == 0 {
+		return h, false
+	}
+	path := leaseFile(dir, list[len(list)-1])
+	h, first, _ := readLease(path) // an unreadable lease has no heartbeat
+	for began, last := time.Now(), first; !last.IsZero() && time.Since(began) < StaleAfter(); time.Sleep(heartbeat / 10) {
+		if Locked(path) || !last.Equal(first) {
+			return h, true
+		}
+		_, last, _ = readLease(path)
+	}
+	return h, false
+}
+
 // Take acquires the lease of a directory until Release. If the previous holder may still be alive, Take calls onWait, unless it
 // is nil, and then waits up to LeaseTimeout for a heartbeat.
 func Take(dir string, onWait func(Holder)) (*DirLease, error) {

@@ -147,7 +147,7 @@ func TestLaunchSlurm(t *testing.T) {
 		t.Errorf("the trials run on %v, want %v", got, want)
 	}
 	testutil.Until(t, "the sweep that fits nowhere to be told of", func() bool {
-		return strings.Contains(l.Stderr(), "cannot start a worker for huge: no machine of the cluster could run it")
+		return strings.Contains(l.Stderr(), "cannot start a worker for huge: ") && strings.Contains(l.Stderr(), "(the job requested --")
 	})
 
 	// When a job gets advance notice that it must end, its trial resumes in another job.

@@ -1,0 +1,59 @@
+package sshhosts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"syscall"
+
+	"swath/cli/home"
+	"swath/internal/fileio"
+	"swath/launch"
+)
+
+// coordinatorProcess is the coordinator that swath up has started, on this machine or on another one that shares the home.
+type coordinatorProcess struct {
+	background launch.Background
+	home       string
+	isRunning  bool
+	elsewhere  *fileio.Holder // nil unless it is running on another machine
+}
+
+// findCoordinator asks the home's lease about other machines, because each of them may have its own locks.
+func (a *commands) findCoordinator() (c coordinatorProcess, err error) {
+	c = coordinatorProcess{background: a.upCoordinator(), home: a.Config.Home}
+	if p, isElsewhere := c.background.Elsewhere(); isElsewhere {
+		isHolder := func(h fileio.Holder) bool { return h.PID == p.PID && h.Place == p.Boot }
+		if !isHolder(fileio.LastHolder(c.home)) {
+			return c, nil
+		}
+		if h, isAlive := fileio.LiveHolder(c.home); isAlive && isHolder(h) {
+			c.isRunning, c.elsewhere = true, &h
+		}
+		return c, nil
+	}
+	_, c.isRunning, err = c.background.Running()
+	if elsewhere := (*launch.ElsewhereError)(nil); err == nil || errors.As(err, &elsewhere) {
+		return c, nil
+	}
+	return c, fmt.Errorf("check for a running coordinator: %w", err)
+}
+
+// checkStop returns an error if stop cannot work. Callers ask before they cancel the coordinator's jobs.
+func (c coordinatorProcess) checkStop() error {
+	if c.elsewhere == nil {
+		return nil
+	}
+	return home.CheckStopFile(c.home, *c.elsewhere)
+}
+
+// stop ends the coordinator, if it is running, and waits for that.
+func (c coordinatorProcess) stop(ctx context.Context) (err error) {
+	switch {
+	case c.elsewhere != nil:
+		err = home.StopElsewhere(ctx, c.home, *c.elsewhere)
+	case c.isRunning:
+		_, err = c.background.Stop(ctx, syscall.SIGTERM)
+	}
+	return err
+}
