@@ -140,3 +140,22 @@ func TestNeedSurvivesTheJobName(t *testing.T) {
 		}
 	}
 }
+
+func TestPersonalDefaultsHideNoJob(t *testing.T) {
+	fakeSlurm(t, map[string]string{"squeue": `test -n "$SQUEUE_PARTITION$SINFO_STATES$SCANCEL_QOS" || echo "$SLURM_CLUSTERS$SQUEUE_FEDERATION|swath-h-0c-0m-0g-0t|RUNNING"`})
+	for _, name := range []string{"SQUEUE_PARTITION", "SINFO_STATES", "SCANCEL_QOS", "SLURM_CLUSTERS", "SQUEUE_FEDERATION"} {
+		t.Setenv(name, "1")
+	}
+	if jobs, err := (Slurm{Name: "h"}).Jobs(t.Context()); err != nil || !slices.Equal(jobs, []Job{{ID: "11", State: Running}}) {
+		t.Errorf("the jobs are %+v (%v)", jobs, err)
+	}
+}
+
+func TestARefusalKeepsItsReason(t *testing.T) {
+	fakeSlurm(t, map[string]string{"sinfo": "", "sbatch": `printf 'sbatch: error: QOSMaxWallDurationPerJobLimit\n\nallocation failure\n' >&2; exit 1`})
+	_, err := Slurm{Name: "h", Args: []string{"--qos=short"}}.Submit(t.Context(), Need{Time: 6 * time.Hour}, "")
+	const want = "sbatch: error: QOSMaxWallDurationPerJobLimit; allocation failure (the job requested --time=362 --signal=B:TERM@60 --qos=short)"
+	if err == nil || err.Error() != want {
+		t.Errorf("the error is %v", err)
+	}
+}

@@ -69,12 +69,25 @@ func (v flagValues) with(given flagValues) flagValues {
 func (v flagValues) withAbsolutePaths() flagValues {
 	v = maps.Clone(v)
 	for _, name := range []string{"backup-to", "shared-checkpoints", "config"} {
-		value := v.value(name)
-		if abs, err := filepath.Abs(value); err == nil && value != "" && !strings.ContainsAny(value[:1], "/~") {
-			v[name] = []string{abs}
+		if value := v.value(name); value != "" {
+			v[name] = []string{absolutePath(value)}
+		}
+	}
+	for i, flag := range v[launchWorkerFlag] {
+		if dir, isWorkDir := strings.CutPrefix(flag, "--workdir="); isWorkDir && dir != "" {
+			v[launchWorkerFlag] = slices.Replace(slices.Clone(v[launchWorkerFlag]), i, i+1, "--workdir="+absolutePath(dir))
 		}
 	}
 	return v
+}
+
+// absolutePath leaves a path that begins with ~ to the process that gets it.
+func absolutePath(path string) string {
+	abs, err := filepath.Abs(path)
+	if err != nil || strings.ContainsAny(path[:1], "/~") {
+		return path
+	}
+	return abs
 }
 
 func (v flagValues) args() (args []string) {

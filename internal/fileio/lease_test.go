@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -173,4 +174,21 @@ func TestClaimOfAnotherMachine(t *testing.T) {
 		t.Errorf("whoever lost the folder is told %v", err)
 	}
 	<-c.Lost()
+}
+
+// Another machine's locks may be invisible and its clock wrong, so only its heartbeat shows that it lives.
+func TestLiveHolderOnAnotherMachine(t *testing.T) {
+	dir, other := t.TempDir(), Holder{Machine: "login2", Place: "another boot", PID: 7, Process: "p"}
+	if err := ReplaceJSON(leaseFile(dir, 1), other); err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		if _, isAlive := LiveHolder(dir); isAlive {
+			t.Error("a holder without a heartbeat is alive")
+		}
+		time.AfterFunc(heartbeat, func() { os.Chtimes(leaseFile(dir, 1), time.Now(), time.Now()) })
+		if h, isAlive := LiveHolder(dir); !isAlive || h != other {
+			t.Errorf("the holder is %+v, and alive: %t", h, isAlive)
+		}
+	})
 }

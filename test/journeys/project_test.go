@@ -150,15 +150,15 @@ except urllib.error.HTTPError as e:
     print(e.code, e.read().decode())
 `
 
-// checkDashboard opens the dashboard on the laptop, and checks that it names the winner, but only with the secret.
-func (l *lab) checkDashboard(sweep string, winner harness.Row) {
+// checkDashboard opens the dashboard on a machine, and checks that it names the winner, but only with the secret.
+func (l *lab) checkDashboard(m *machine, sweep string, winner harness.Row) {
 	l.t.Helper()
-	l.laptop.write("browser.py", browser)
-	ui := l.laptop.start("swath ui --no-browser")
+	m.write("browser.py", browser)
+	ui := m.start("swath ui --no-browser")
 	address := ui.Printed(`http://\S+`)
 	base, _, _ := strings.Cut(address, "/#")
-	l.laptop.ok("python3 ~/browser.py "+address+" /").Stdout(l.t, "200 ", "app.js")
-	l.laptop.ok("python3 ~/browser.py "+address+" /api/sweeps/"+sweep+"/best").Stdout(l.t, "200 ", fmt.Sprint(winner.Params["lr"]))
-	l.laptop.ok("python3 ~/browser.py "+base+" /api/sweeps").Stdout(l.t, "401 ")
-	l.laptop.pressCtrlC(ui).Want(l.t, 0)
+	m.ok("python3 ~/browser.py "+address+" /").Stdout(l.t, "200 ", "app.js")
+	m.ok("python3 ~/browser.py "+address+" /api/sweeps/"+sweep+"/best").Stdout(l.t, "200 ", fmt.Sprint(winner.Params["lr"]))
+	m.ok("python3 ~/browser.py "+base+" /api/sweeps").Stdout(l.t, "401 ")
+	m.pressCtrlC(ui).Want(l.t, 0)
 }

@@ -62,7 +62,7 @@ func TestUpgradesAndReboots(t *testing.T) {
 	l.allow(allTrials)
 	laptop.plugIn()
 	watch.Wait().Want(t, 0)
-	l.checkDashboard("lr-search", l.checkResults("lr-search")[0])
+	l.checkDashboard(l.laptop, "lr-search", l.checkResults("lr-search")[0])
 
 	// The same holds for a coordinator on the laptop.
 	laptop.ok("swath down --forget && swath up gpu2 --slots 1 --log-quota 2GiB")

@@ -45,7 +45,7 @@ func TestFromALaptopToTheServers(t *testing.T) {
 	laptop.plugIn()
 	run.Wait().Want(t, 0).Stderr(t, "ssh://gpu1", "reconnected").Stdout(t, "best trial")
 	rows := l.checkResults("overnight")
-	l.checkDashboard("overnight", rows[0])
+	l.checkDashboard(l.laptop, "overnight", rows[0])
 	laptop.ok("swath best").Stderr(t, "overnight", "ssh://gpu1")
 	laptop.ok("swath best lr-search").Stderr(t, "on this machine")
 	laptop.run("swath doctor").Stdout(t, "a coordinator responds at ssh://gpu1")
@@ -54,7 +54,7 @@ func TestFromALaptopToTheServers(t *testing.T) {
 	// The results outlive the cluster.
 	laptop.ok("swath down").Stdout(t, "gpu1: stopped", "gpu2: stopped", "coordinator: stopped")
 	l.checkResults("overnight")
-	l.checkDashboard("overnight", rows[0])
+	l.checkDashboard(l.laptop, "overnight", rows[0])
 	laptop.run("swath run sweep.yaml").Want(t, 3).Stderr(t, "`swath up --on gpu1`")
 	laptop.ok("swath up --on gpu1 && swath down --forget").Stderr(t, "`swath login ssh://gpu1`")
 	laptop.ok("swath ls").Stdout(t, "lr-search")
@@ -80,7 +80,7 @@ func TestALoginNodeBehindAJumpHost(t *testing.T) {
 	laptop.run("swath login ssh://cluster").Want(t, 3).Stderr(t, "no coordinator is running on cluster", "--remote-home")
 	laptop.ok("swath login ssh://cluster --remote-home "+cluster.home()+"/sweeps").Stdout(t, "asmith is logged in")
 	laptop.ok("swath run sweep.yaml").Stderr(t, "ssh://cluster")
-	l.checkDashboard("lr-search", l.checkResults("lr-search")[0])
+	l.checkDashboard(l.laptop, "lr-search", l.checkResults("lr-search")[0])
 	if n := cluster.sshdLogged("Accepted publickey"); n != 1 {
 		t.Errorf("the commands logged in %d times, want once", n)
 	}

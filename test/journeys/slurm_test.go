@@ -46,27 +46,31 @@ cp 'my envs'/project/lib/*/site-packages/* .conda/envs/proj/lib/*/site-packages
 echo 'import os; assert os.uname().nodename == "node"' >>$(echo .conda/envs/proj/lib/*/site-packages/framework.py)
 rm -r 'my envs'`
 
-// newCluster returns a lab with a login node and a compute node, which share /home.
-func newCluster(t *testing.T) (l *lab, node *machine) {
+// newCluster returns a lab with a login node, a compute node and perhaps more login nodes, which all share /home.
+func newCluster(t *testing.T, moreLogins ...string) (l *lab, node *machine, logins []*machine) {
 	conda := os.Getenv("JOURNEYS_CONDA")
 	if _, err := exec.LookPath("slurmctld"); err != nil || conda == "" {
 		t.Skip("no Slurm here, or no Conda for the prefix /mnt in JOURNEYS_CONDA")
 	}
-	l = newLab(t, "login", "node")
-	login, node := l.servers[0], l.servers[1]
-	l.servers = l.servers[:1]
-	node.powerOff()
-	must(t, os.RemoveAll(filepath.Join(node.dir, "home")))
-	must(t, os.Symlink(filepath.Join(login.dir, "home"), filepath.Join(node.dir, "home")))
-	node.boot()
-	for i, m := range []*machine{login, node} {
+	l = newLab(t, append([]string{"login", "node"}, moreLogins...)...)
+	all := l.servers
+	login := all[0]
+	l.servers = all[:1]
+	for _, m := range all[1:] {
+		m.powerOff()
+		must(t, os.RemoveAll(filepath.Join(m.dir, "home")))
+		must(t, os.Symlink(filepath.Join(login.dir, "home"), filepath.Join(m.dir, "home")))
+		m.boot()
+	}
+	daemons := map[string]string{"login": "slurmctld", "node": "slurmd"}
+	for _, m := range all {
 		must(t, os.WriteFile(filepath.Join(m.dir, "etc", "slurm.conf"), []byte(slurmConf), 0o644))
 		harness.Output(t, "sh", "-c", `cp -al "$0" "$1" || cp -aT "$0" "$1"`, conda, filepath.Join(m.dir, "etc", "conda"))
-		m.root().ok(startMunge + []string{"slurmctld", "slurmd"}[i])
+		m.root().ok(startMunge + daemons[m.name])
 	}
 	login.ok(prepareAccount)
 	login.await("sinfo | grep idle")
-	return l, node
+	return l, all[1], all[2:]
 }
 
 // guideBlock returns the code block of a guide that has a text.
@@ -83,11 +87,12 @@ func guideBlock(t *testing.T, guide, text string) string {
 	return ""
 }
 
+const emptyQueue = `jobs=$(squeue --noheader) && test -z "$jobs"`
+
 func TestSlurmFromALaptop(t *testing.T) {
 	t.Parallel()
-	l, node := newCluster(t)
+	l, node, _ := newCluster(t)
 	laptop, login := l.laptop, l.servers[0]
-	const emptyQueue = `jobs=$(squeue --noheader) && test -z "$jobs"`
 	laptop.write("project/sweep.yaml", laptop.read("project/sweep.yaml")+"setup: conda activate proj\n")
 
 	// Two commands, and a logout.
@@ -134,4 +139,51 @@ func TestSlurmFromALaptop(t *testing.T) {
 	login.await("grep 'coordinator ready' slurm-*.out")
 	laptop.ok("swath login ssh://login && swath watch second")
 	l.checkResults("second")
+}
+
+// A load balancer sends the user to either of two login nodes.
+func TestSlurmWithTwoLoginNodes(t *testing.T) {
+	t.Parallel()
+	l, _, logins := newCluster(t, "login2")
+	laptop, first, second := l.laptop, l.servers[0], logins[0]
+	const bothBusy = `test $(swath workers --json | grep -o '"state":"busy"' | wc -l) = 2`
+	laptop.write("project/sweep.yaml", laptop.read("project/sweep.yaml")+"setup: conda activate proj\n")
+	first.install(firstVersion)
+	first.write(".interactive", first.read(".interactive")+"export SQUEUE_PARTITION=cpu\n")
+
+	l.allow(0)
+	first.ok("swath up --launch slurm --max 2 -- -p gpu")
+	laptop.ok("swath login ssh://login && swath submit sweep.yaml")
+	l.awaitStarted("lr-search", 2)
+
+	// The coordinator is killed during long trials, and comes back on the other node.
+	first.ok("pkill -KILL -f '[s]wath coordinator'")
+	second.ok("swath up").Stderr(t, "coordinator ready")
+	second.await(bothBusy)
+
+	// New options move it back, and then there again.
+	first.ok("swath up --launch slurm --max 3 -- -p gpu").Stderr(t, "restarted with the new flags")
+	first.await(bothBusy)
+	second.ok("swath up --launch slurm --max 2 -- -p gpu").Stderr(t, "restarted with the new flags")
+	second.await(bothBusy)
+	first.ok("! pgrep -f '[s]wath coordinator'")
+	l.allow(allTrials)
+	laptop.ok("swath watch lr-search")
+	winner := l.checkResults("lr-search")[0]
+	if started := logged("started", "lr-search", first); len(started) != allTrials {
+		t.Errorf("the trials %v have started, want each of %d once", started, allTrials)
+	}
+
+	// The dashboard is there for the laptop, and on the node that does not have the coordinator.
+	l.checkDashboard(laptop, "lr-search", winner)
+	l.checkDashboard(first, "lr-search", winner)
+
+	// If each node has its own locks, the coordinator's record seems to be free. So does a copy of it.
+	l.allow(0)
+	laptop.ok("swath submit sweep.yaml --name second")
+	l.awaitStarted("second", 2)
+	first.ok("cd ~/.swath/up && cp coordinator.json copy && mv copy coordinator.json")
+	first.ok("swath down").Stderr(t, "Slurm jobs; any trials in them are requeued").Stdout(t, "coordinator: stopped")
+	first.ok("unset SQUEUE_PARTITION; " + emptyQueue)
+	second.await("! pgrep -f '[s]wath coordinator'")
 }

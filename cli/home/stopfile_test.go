@@ -1,0 +1,27 @@
+package home
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"swath/internal/fileio"
+)
+
+func TestACoordinatorThatDoesNotAnswerItsStopFile(t *testing.T) {
+	dir, holder := t.TempDir(), fileio.Holder{Machine: "login2", Place: "another boot", PID: 7, Process: "p"}
+	if err := fileio.ReplaceJSON(dir+"/claim-1", holder); err != nil {
+		t.Fatal(err)
+	}
+	if err := CheckStopFile(dir, holder); err == nil || !strings.Contains(err.Error(), "repeat this command on login2") {
+		t.Errorf("for a released coordinator, the error is %v", err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		if err := StopElsewhere(t.Context(), dir, holder); err == nil || !strings.Contains(err.Error(), "on the machine login2 does not answer") {
+			t.Errorf("the error is %v", err)
+		}
+	})
+	if text := readLine(stopFile(dir)); text != runningText(holder) {
+		t.Errorf("the request was not withdrawn: %q", text)
+	}
+}
