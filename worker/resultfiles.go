@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/internal/memo"
 	"swath/proto/wire"
@@ -24,8 +25,9 @@ import (
 
 // resultFiles remembers the files with results in the directories of programs.
 type resultFiles struct {
-	mu sync.Mutex
-	of memo.Cache[string, *resultFolder]
+	mu     sync.Mutex
+	of     memo.Cache[string, *resultFolder]
+	clocks fileio.Clocks
 }
 
 type resultFolder struct {
@@ -73,12 +75,12 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 	for _, dir := range at.ownDirs() {
 		if file == "" {
 			private := &resultFolder{files: map[string]seenFile{}, file: folder.file, isPrivate: true}
-			file, text, _ = private.find(dir, began, ended, at.written(), nil, hasResult)
+			file, text, _ = private.find(dir, all.clocks.Ahead, began, ended, at.written(), nil, hasResult)
 			folder.file = private.file
 		}
 	}
 	if file == "" {
-		file, text, own = folder.find(run.Dir, began, ended, at.written(), others, hasResult)
+		file, text, own = folder.find(run.Dir, all.clocks.Ahead, began, ended, at.written(), others, hasResult)
 	}
 	if file == "" && beside && folder.contestedSweep == at.start.Ref.Sweep {
 		file, own = folder.contested, false
@@ -130,17 +132,24 @@ func (at *attempt) beside(dir string) (others []sweeps.Params) {
 }
 
 // find returns the file with a result that changed last between two moments, and what was written to it then. A file whose path has the values
-// of the trial's parameters, and fewer of the other trials that ran, is the trial's own, and comes before others.
-func (r *resultFolder) find(dir string, began, ended time.Time, params sweeps.Params, others []sweeps.Params, hasResult func(string) bool) (file, text string, own bool) {
+// of the trial's parameters, and fewer of the other trials that ran, is the trial's own, and comes before others. ahead returns the offset
+// of the clock that dates the files of a directory.
+func (r *resultFolder) find(dir string, ahead func(dir string) time.Duration, began, ended time.Time, params sweeps.Params, others []sweeps.Params,
+	hasResult func(string) bool,
+) (file, text string, own bool) {
 	const (
 		size = 256 << 10
 		tick = 10 * time.Millisecond // the clock of a file system may be late
 	)
 	likeliest, changed := -1, time.Time{}
-	consider := func(path string, entry fs.DirEntry) {
+	consider := func(path string, entry fs.DirEntry, offset time.Duration) {
 		below, _ := filepath.Rel(dir, path)
 		st, err := entry.Info()
-		if err != nil || !st.Mode().IsRegular() || st.Size() > size || st.ModTime().Before(began.Add(-tick)) || st.ModTime().After(ended.Add(tick)) || isOutput(st) {
+		if err != nil || !st.Mode().IsRegular() || st.Size() > size || isOutput(st) {
+			return
+		}
+		modified := st.ModTime().Add(-offset)
+		if modified.Before(began.Add(-tick)) || modified.After(ended.Add(tick)) {
 			return
 		}
 		b, _ := os.ReadFile(path) // a file that cannot be read has no result
@@ -169,18 +178,22 @@ func (r *resultFolder) find(dir string, began, ended time.Time, params sweeps.Pa
 		if isOwn {
 			likely += 2
 		}
-		if (likely > likeliest || likely == likeliest && st.ModTime().After(changed)) && hasResult(now) {
-			file, text, own, likeliest, changed = below, now, isOwn, likely, st.ModTime()
+		if (likely > likeliest || likely == likeliest && modified.After(changed)) && hasResult(now) {
+			file, text, own, likeliest, changed = below, now, isOwn, likely, modified
 		}
 	}
 	// A file that is overwritten does not change its directory. If this search is incomplete, so is that for shared files, which reports it.
-	code.Search{Roots: []string{dir}, Since: began.Add(-tick), Links: !r.isPrivate}.Run(func(l code.Listing) {
+	code.Search{Roots: []string{dir}, Since: began.Add(min(ahead(dir), 0) - tick), Links: !r.isPrivate}.Run(func(l code.Listing) {
 		files := l.Files
 		if below, _ := filepath.Rel(dir, l.Dir); !l.Complete && resultsName().MatchString(below) {
 			files, _ = os.ReadDir(l.Dir) // its series are the results of earlier runs, which may have the same names
 		}
+		if len(files) == 0 {
+			return
+		}
+		offset := ahead(l.Dir) // a link may lead to another file system
 		for _, e := range files {
-			consider(filepath.Join(l.Dir, e.Name()), e)
+			consider(filepath.Join(l.Dir, e.Name()), e, offset)
 		}
 	})
 	if file != "" {

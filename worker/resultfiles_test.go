@@ -21,7 +21,7 @@ func findResult(t *testing.T, r *resultFolder, dir string, others []sweeps.Param
 			t.Fatal(err)
 		}
 	}
-	file, text, own = r.find(dir, began, began.Add(time.Minute), sweeps.Params{"lr": 0.1}, others, func(text string) bool { return strings.Contains(text, "acc") })
+	file, text, own = r.find(dir, sameClock, began, began.Add(time.Minute), sweeps.Params{"lr": 0.1}, others, func(text string) bool { return strings.Contains(text, "acc") })
 	return filepath.ToSlash(file), text, own
 }
 
@@ -81,8 +81,28 @@ func TestFilesInAHomeAreNoResult(t *testing.T) {
 		}
 		began, ended := time.Now().Add(-time.Minute), time.Now().Add(time.Minute)
 		results := resultFolder{files: map[string]seenFile{}}
-		if file, _, _ := results.find(dir, began, ended, nil, nil, func(string) bool { return true }); file != "" {
+		if file, _, _ := results.find(dir, sameClock, began, ended, nil, nil, func(string) bool { return true }); file != "" {
 			t.Errorf("home %s: %s counts as a result", home, file)
+		}
+	}
+}
+
+func sameClock(string) time.Duration { return 0 }
+
+func TestResultIsFoundAlthoughTheServersClockIsOff(t *testing.T) {
+	began := time.Unix(1e9, 0)
+	for _, offset := range []time.Duration{-time.Hour, -4 * time.Second, 4 * time.Second} {
+		dir := t.TempDir()
+		for name, written := range map[string]time.Duration{"before.txt": -20 * time.Millisecond, "results.txt": time.Second, "after.txt": 2020 * time.Millisecond} {
+			putFile(t, filepath.Join(dir, name), name)
+			if err := os.Chtimes(filepath.Join(dir, name), time.Time{}, began.Add(written+offset)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		r := resultFolder{files: map[string]seenFile{}}
+		file, _, _ := r.find(dir, func(string) time.Duration { return offset }, began, began.Add(2*time.Second), nil, nil, func(string) bool { return true })
+		if file != "results.txt" || len(r.files) != 1 {
+			t.Errorf("offset %v: found %q among %v, want only results.txt", offset, file, r.files)
 		}
 	}
 }
