@@ -70,7 +70,7 @@ func claimHome(root string, preferred ...int) (*home, error) {
 			if errors.Is(err, fileio.ErrLocked) {
 				continue
 			}
-			return nil, homeError(root, err)
+			return nil, fmt.Errorf("%w: the worker cannot lock its home directory: %w", sweeps.ErrStorage, fileio.ExplainLock(root, err))
 		}
 		h.lock = f
 		mine, err := fileio.Own(filepath.Join(h.dir, machineFile))
