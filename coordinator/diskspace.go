@@ -84,6 +84,7 @@ func (h *health) update(halted string, idle bool) {
 func (c *Coordinator) cannotWrite(ctx context.Context, what string, err error) {
 	if c.health.noteFailure(err, c.cfg.Now()) {
 		c.cfg.Log.ErrorContext(ctx, what, "err", err)
+		c.watch.TouchAll() // no commit will wake them
 	}
 }
 

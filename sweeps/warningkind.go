@@ -55,6 +55,7 @@ const (
 	WarnRefused     WarningKind = "refused"
 
 	WarnSharedStorage WarningKind = "shared-storage"
+	WarnStorage       WarningKind = "storage"
 
 	WarnContinued     WarningKind = "continued"
 	WarnNotContinued  WarningKind = "not-continued"
@@ -178,6 +179,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnRefused:     {LevelWarning, 0, "the coordinator had no room for checkpoints", false, false},
 
 	WarnSharedStorage: {LevelWarning, 0, "a worker cannot use the directory of `--shared-checkpoints`", false, false},
+	WarnStorage:       {LevelWarning, 0, "the coordinator cannot write to its home directory, for example because a disk quota is full", false, false},
 
 	WarnContinued:     {LevelResults, 0, "a promoted or extended trial continued a checkpoint, and nobody stated that the script allows that", true, false},
 	WarnNotContinued:  {LevelResults, ByRerun, "a trial that should continue another one counted its steps from the beginning", true, false},

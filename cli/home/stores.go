@@ -52,7 +52,7 @@ func open(dir string, o opening) (*stores, error) {
 func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordinator.Coordinator {
 	cfg.Blobs, cfg.Artifacts, cfg.ReadOutput, cfg.RecordedUnits = s.Blobs, s.Artifacts, exec.ReadOutput, exec.RecordedUnits
 	cfg.SurveyOutput, cfg.QuoteOutput = exec.SurveyOutput, exec.QuoteOutput
-	cfg.References = s.References
+	cfg.References, cfg.WriteError = s.References, s.WriteError
 	cfg.Backup = func(w io.Writer) error { return backup.Write(w, s.Snapshot) }
 	cfg.Saved = func(from, sweep string) (files.Saved, error) { return findSaved(s, cmp.Or(from, backups), sweep) }
 	return coordinator.New(s.State, s.Metrics, s.Logs, cfg)

@@ -70,9 +70,11 @@ func (e *ending) warnings(file *spec.Spec) sweeps.Warnings {
 	return list
 }
 
-// warningKey identifies a warning. The same problem of another trial is not printed again, and neither is a refusal with other numbers.
+// warningKey identifies a warning. The same problem of another trial is not printed again, and neither is a refusal with other numbers
+// or a failed write of another file.
 func warningKey(w sweeps.Warning) string {
-	if w.Kind == sweeps.WarnRefused || w.Kind == sweeps.WarnCodeChanged || w.Kind == sweeps.WarnDataChanged {
+	switch w.Kind {
+	case sweeps.WarnRefused, sweeps.WarnCodeChanged, sweeps.WarnDataChanged, sweeps.WarnStorage:
 		return string(w.Kind)
 	}
 	return string(w.Kind) + " " + w.Problem

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -23,6 +24,8 @@ import (
 type blobStore struct {
 	root     string
 	readOnly bool
+	parts    sync.Map // *partFile by path
+	last     lastWrite
 }
 
 const partSuffix = ".part"
@@ -57,6 +60,7 @@ func (c *blobStore) Have(digest string) (size int64, complete bool, err error) {
 
 // Append implements files.BlobStore.
 func (c *blobStore) Append(digest string, offset int64, data []byte) (err error) {
+	defer c.last.note(&err)
 	path, err := c.path(digest)
 	if err != nil {
 		return err
@@ -65,41 +69,73 @@ func (c *blobStore) Append(digest string, offset int64, data []byte) (err error)
 	if c.readOnly {
 		return storageError("write", path, syscall.EROFS)
 	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
-	if errors.Is(err, fs.ErrNotExist) {
-		if err := os.MkdirAll(c.root, 0o755); err != nil {
-			return storageError("make", c.root, err)
+	p := c.take(path)
+	if p == nil {
+		p = &partFile{}
+		if p.file, p.size, err = openLog(path, true); err != nil {
+			return err
 		}
-		f, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
 	}
-	if err != nil {
+	if p.size != offset {
+		_ = p.close() // Complete checks the content
+		return fmt.Errorf("%w: file %.12s has %d bytes, but the upload continues at byte %d", sweeps.ErrConflict, digest, p.size, offset)
+	}
+	if _, err := p.file.WriteAt(data, offset); err != nil {
+		_ = p.close() // likewise
 		return storageError("write", path, err)
 	}
-	defer func() {
-		if e := f.Close(); e != nil && err == nil {
-			err = storageError("write", path, e)
-		}
-	}()
-	info, err := f.Stat()
-	if err != nil {
-		return storageError("write", path, err)
-	}
-	if info.Size() != offset {
-		return fmt.Errorf("%w: file %.12s has %d bytes, but the upload continues at byte %d", sweeps.ErrConflict, digest, info.Size(), offset)
-	}
-	if _, err := f.WriteAt(data, offset); err != nil {
-		return storageError("write", path, err)
-	}
+	p.size += int64(len(data))
+	p.idle = time.AfterFunc(partIdle, func() { _ = c.take(path).close() }) // likewise
+	c.parts.Store(path, p)
 	return nil
+}
+
+// partFile is an incomplete file that stays open between appends, because NFS waits for its server at each close and each stat.
+type partFile struct {
+	file *os.File
+	size int64
+	idle *time.Timer // closes the file of an abandoned upload
+}
+
+// partIdle is how long an incomplete file stays open without an append.
+const partIdle = 10 * time.Second
+
+// take hands the open file at path to the caller. It returns nil if there is none.
+func (c *blobStore) take(path string) *partFile {
+	found, _ := c.parts.LoadAndDelete(path)
+	p, _ := found.(*partFile)
+	if p != nil {
+		p.idle.Stop()
+	}
+	return p
+}
+
+// close closes the file, if there is one. NFS may report only now that earlier writes failed.
+func (p *partFile) close() error {
+	if p == nil {
+		return nil
+	}
+	return p.file.Close()
+}
+
+// close closes the files of all unfinished uploads.
+func (c *blobStore) close() {
+	for path := range c.parts.Range {
+		_ = c.take(path.(string)).close() // Complete checks the content
+	}
 }
 
 // Complete implements files.BlobStore.
 func (c *blobStore) Complete(digest string) (err error) {
+	defer c.last.note(&err)
 	path, err := c.path(digest)
 	if err != nil {
 		return err
 	}
 	part := path + partSuffix
+	if err := c.take(part).close(); err != nil {
+		return storageError("write", part, err)
+	}
 	f, err := os.OpenFile(part, os.O_RDWR, 0)
 	if err != nil {
 		return storageError("complete", part, err)
@@ -152,6 +188,7 @@ func (c *blobStore) Remove(digest string) error {
 	if err != nil {
 		return err
 	}
+	_ = c.take(path + partSuffix).close() // its content is not needed
 	for _, file := range []string{path, path + partSuffix} {
 		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return storageError("remove", file, err)

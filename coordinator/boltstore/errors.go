@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"sync/atomic"
 	"syscall"
+	"time"
 
 	bolterrors "go.etcd.io/bbolt/errors"
 
@@ -31,7 +33,9 @@ func hint(err error) string {
 	case errors.Is(err, syscall.ENOSPC):
 		return "; hint: free some space on that disk, or choose a home directory on another disk with --home DIR"
 	case errors.Is(err, syscall.EDQUOT):
-		return "; hint: free some of your disk quota, or choose a home directory on another disk with --home"
+		return "; hint: free some of your disk quota, or choose a home directory on another disk with --home (over SSH, --remote-home)"
+	case errors.Is(err, syscall.ENODEV):
+		return "; hint: this file system does not support shared mmap, so choose a home directory on another one with --home (over SSH, --remote-home)"
 	case errors.Is(err, syscall.EFBIG):
 		return "; hint: raise the limit on file sizes (ulimit -f), or choose another home directory with --home"
 	case errors.Is(err, syscall.EROFS), errors.Is(err, fs.ErrPermission):
@@ -39,7 +43,7 @@ func hint(err error) string {
 	case errors.Is(err, syscall.ENOTDIR), errors.Is(err, syscall.EISDIR):
 		return "; hint: move the file or directory that is in the way, or choose another home directory with --home"
 	case errors.Is(err, syscall.ENOSYS), errors.Is(err, syscall.ENOLCK), errors.Is(err, syscall.EOPNOTSUPP):
-		return "; hint: mount this file system with support for flock (on Lustre, -o flock), or choose another home directory with --home"
+		return "; hint: mount this file system with support for flock (on Lustre, -o flock), or choose another home directory with --home (over SSH, --remote-home)"
 	case errors.Is(err, bolterrors.ErrDatabaseReadOnly):
 		return ": it was opened read-only"
 	case errors.Is(err, bolterrors.ErrDatabaseNotOpen):
@@ -67,4 +71,36 @@ func (e *damagedError) Unwrap() error { return sweeps.ErrStorage }
 func isDomain(err error) bool {
 	return errors.Is(err, sweeps.ErrNotFound) || errors.Is(err, sweeps.ErrInvalid) ||
 		errors.Is(err, sweeps.ErrConflict) || errors.Is(err, sweeps.ErrStorage)
+}
+
+// lastWrite remembers in memory whether the last write to a store failed. Each store has its own, because a full quota stops a log from
+// growing while a database still reuses its pages.
+type lastWrite struct{ failed atomic.Pointer[failedWrite] }
+
+type failedWrite struct {
+	err error
+	at  time.Time
+}
+
+// failureExpiry ends the report of a write that nobody repeats, such as the upload of a canceled trial.
+const failureExpiry = 5 * time.Minute
+
+// note records the result of a write. An error about the request says nothing about the disk.
+func (l *lastWrite) note(err *error) {
+	switch {
+	case *err == nil:
+		l.failed.Store(nil)
+	case errors.Is(*err, sweeps.ErrStorage) && !errors.Is(*err, errUnchanged):
+		l.failed.Store(&failedWrite{*err, time.Now()})
+	}
+}
+
+// WriteError returns the error of a store whose last write failed, or nil if there is none.
+func (s *Stores) WriteError() error {
+	for _, l := range s.writes {
+		if f := l.failed.Load(); f != nil && time.Since(f.at) < failureExpiry {
+			return f.err
+		}
+	}
+	return nil
 }

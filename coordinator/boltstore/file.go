@@ -24,6 +24,7 @@ type file struct {
 	path     string
 	resident *residency       // nil while the file is being opened
 	lease    *fileio.DirLease // likewise
+	last     lastWrite
 }
 
 // openFile opens the file of a layout and upgrades its schema. A missing file is
@@ -187,6 +188,7 @@ func (f *file) view(fn func(*bbolt.Tx) error) (err error) {
 // fn fails, none is.
 func (f *file) update(fn func(*bbolt.Tx) error) (err error) {
 	defer f.resident.after()
+	defer f.last.note(&err)
 	defer f.rescue("write", &err)
 	if err := f.lease.Check(); err != nil {
 		return err

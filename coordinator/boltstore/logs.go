@@ -29,6 +29,7 @@ type logStore struct {
 	// is for a stripe of the files.
 	locks  [64]sync.Mutex
 	groups groups
+	last   lastWrite
 }
 
 func newLogStore(root string, readOnly bool, lease *fileio.DirLease) *logStore {
@@ -64,6 +65,7 @@ func (l *logStore) path(ref sweeps.AttemptRef, stream string) (string, error) {
 // Append implements coordinator.LogStore. On a full disk the beginning of the data may
 // be written. The next append continues behind it.
 func (l *logStore) Append(ref sweeps.AttemptRef, stream string, offset int64, data []byte) (next int64, err error) {
+	defer l.last.note(&err)
 	path, err := l.path(ref, stream)
 	if err != nil {
 		return 0, err

@@ -57,6 +57,8 @@ type Stores struct {
 	files    []*file
 	columns  *columnCache
 	preparer *preparer
+	blobs    *blobStore
+	writes   []*lastWrite
 }
 
 // Open opens the stores in a home directory, and creates the directory if necessary. Errors wrap
@@ -106,8 +108,10 @@ func Open(dir string, opts Options) (*Stores, error) {
 	s.preparer = newPreparer(state, s.Metrics.Summaries)
 	state.preparer = s.preparer
 	s.State = state
-	s.Logs = newLogStore(filepath.Join(dir, "logs"), opts.ReadOnly, lease)
-	s.Blobs = &blobStore{root: filepath.Join(dir, "checkpoints"), readOnly: opts.ReadOnly}
+	logs := newLogStore(filepath.Join(dir, "logs"), opts.ReadOnly, lease)
+	s.blobs = &blobStore{root: filepath.Join(dir, "checkpoints"), readOnly: opts.ReadOnly}
+	s.Logs, s.Blobs = logs, s.blobs
+	s.writes = []*lastWrite{&s.files[0].last, &s.files[1].last, &logs.last, &s.blobs.last}
 	s.References = newReferenceStore(dir, opts.ReadOnly)
 	s.Artifacts = &artifactStore{root: filepath.Join(dir, artifactFolder), readOnly: opts.ReadOnly}
 	if !opts.ReadOnly {
@@ -123,6 +127,7 @@ func (s *Stores) Close() error {
 		s.preparer.stop()
 		s.preparer.finish()
 		s.columns.close()
+		s.blobs.close()
 	}
 	for _, f := range s.files {
 		errs = append(errs, f.close())

@@ -79,8 +79,10 @@ func TestFaultyState(t *testing.T) {
 }
 
 func TestCheckpoints(t *testing.T) {
-	storetest.TestBlobStore(t, func(_ *testing.T, dir string) files.BlobStore {
-		return &blobStore{root: filepath.Join(dir, "checkpoints")}
+	storetest.TestBlobStore(t, func(t *testing.T, dir string) files.BlobStore {
+		s := &blobStore{root: filepath.Join(dir, "checkpoints")}
+		t.Cleanup(s.close)
+		return s
 	})
 }
 
