@@ -5,9 +5,10 @@ step_system() {
 	check_machine
 	needs_sshd
 	if ((EUID == 0)); then debian slurm-wlm munge; else missing+=" slurm"; fi
-	local -x JOURNEYS_CONDA JOURNEYS_APPTAINER
+	local -x JOURNEYS_CONDA JOURNEYS_APPTAINER SWATH_FRAMEWORKS
 	JOURNEYS_CONDA=$(for_journeys conda "$conda")
 	JOURNEYS_APPTAINER=$(for_journeys apptainer "$apptainer")
+	SWATH_FRAMEWORKS=$(frameworks_python)
 	tests_of system -p 1
 }
 

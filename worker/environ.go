@@ -26,6 +26,7 @@ func (at *attempt) environment(task *sweeps.Task, fromParams []string) []string 
 	env := slices.Concat(
 		at.submitted(),
 		at.program.env,
+		at.withoutSlurmTasks(task),
 		groupEnv(at.start.Group, len(at.start.GPUs), at.agent.cfg.Address),
 		fromParams,
 		command.Environ(task, at.names(), at.lookupEnv),
@@ -40,6 +41,21 @@ func (at *attempt) environment(task *sweeps.Task, fromParams []string) []string 
 		env = slices.Concat(at.wandbEnv(env), at.loggersEnv(env), env)
 	}
 	return env
+}
+
+// withoutSlurmTasks returns the entries that unset Slurm's count and ranks of tasks, if the trial has several GPUs or machines. These
+// variables describe workers. Lightning would conclude that srun has started the trial's processes, and train on a fraction of the data.
+// Other trials keep them, because some scripts require them.
+func (at *attempt) withoutSlurmTasks(task *sweeps.Task) []string {
+	isDistributed := at.start.Group != nil || len(at.start.GPUs) > 1
+	usesSrun := slices.Contains(task.Command, "srun") // it reads the count, and sets all variables correctly for its own tasks
+	if !isDistributed || usesSrun {
+		return nil
+	}
+	return slices.DeleteFunc([]string{"SLURM_NTASKS", "SLURM_NPROCS", "SLURM_PROCID", "SLURM_LOCALID"}, func(name string) bool {
+		_, set := at.lookupEnv(name)
+		return !set
+	})
 }
 
 // inherited returns all variables that the trial has before those of its sweep file, as far as they are known yet.
