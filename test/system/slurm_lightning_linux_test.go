@@ -96,7 +96,7 @@ func TestLightningInSlurmJobs(t *testing.T) {
 	}
 	write(bin, "nvidia-smi", twoGPUs)
 	write(dir, "train.py", countsSamples)
-	const sweep = "program: train.py\nmethod: grid\nmetric: {name: samples}\nretries: 0\nparameters: {x: {value: 1}}\n"
+	const sweep = "program: train.py\nmethod: grid\nmetric: {name: samples}\nretries: 0\ntimeout: 3m\nparameters: {x: {value: 1}}\n"
 	sawAll := func(name, home string) {
 		t.Helper()
 		o := harness.Swath(t, "results", name, "--home", home, "--columns", "state,samples", "--format", "csv").Want(t, 0)
@@ -105,13 +105,14 @@ func TestLightningInSlurmJobs(t *testing.T) {
 		}
 	}
 
-	// The whole sweep runs in a job with one task.
+	// The whole sweep runs in a job with one task. Both jobs get an address, because the names of the simulated machines do not resolve.
 	home := harness.WorkerHome(t)
 	file := write(dir, "gpus.yaml", sweep+"resources: {gpus: 2}\nsetup: [export PREPARED=1]\n")
-	s.Run("srun", "--ntasks=1", "--job-name=sweep", "env", "CUDA_VISIBLE_DEVICES=0,1", harness.Self(t), "run", file, "--home", home, "--http", "off")
+	s.Run("srun", "--ntasks=1", "--job-name=sweep", "env", "CUDA_VISIBLE_DEVICES=0,1", "MASTER_ADDR=127.0.0.1",
+		harness.Self(t), "run", file, "--home", home, "--http", "off")
 	sawAll("gpus", home)
 
-	// Each task of a job is a worker. The host names of the simulated machines do not resolve.
+	// Each task of a job is a worker.
 	home = t.TempDir()
 	_, addr := harness.Coordinator(t, home, "--http", "off")
 	harness.Swath(t, "submit", write(dir, "machines.yaml", sweep+"resources: {machines: 2, gpus: 0}\n"), "--home", home).Want(t, 0)
