@@ -48,7 +48,8 @@ func (at *attempt) environment(task *sweeps.Task, fromParams []string) []string 
 // Other trials keep them, because some scripts require them.
 func (at *attempt) withoutSlurmTasks(task *sweeps.Task) []string {
 	isDistributed := at.start.Group != nil || len(at.start.GPUs) > 1
-	usesSrun := slices.Contains(task.Command, "srun") // it reads the count, and sets all variables correctly for its own tasks
+	// srun reads the count, and sets all variables correctly for its own tasks.
+	usesSrun := slices.ContainsFunc(strings.Fields(strings.Join(task.Command, " ")), func(word string) bool { return filepath.Base(word) == "srun" })
 	if !isDistributed || usesSrun {
 		return nil
 	}

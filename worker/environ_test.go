@@ -30,13 +30,14 @@ func TestDistributedTrialsDoNotInheritSlurmTasks(t *testing.T) {
 		setup []string
 		want  string // a character for each variable: its value, or - if it is unset
 	}{
-		"no GPU":       {want: "11111"},
-		"one GPU":      {gpus: 1, want: "11111"},
-		"two GPUs":     {gpus: 2, want: "----1"},
-		"two machines": {group: &sweeps.Rendezvous{Machines: 2}, want: "----1"},
-		"setup":        {gpus: 2, setup: []string{"SLURM_NTASKS=1"}, want: "----1"},
-		"env":          {gpus: 2, task: sweeps.Task{Env: map[string]string{"SLURM_NTASKS": "2"}}, want: "2---1"},
-		"srun":         {gpus: 2, task: sweeps.Task{Command: []string{"srun", "python", "train.py"}}, want: "11111"},
+		"no GPU":          {want: "11111"},
+		"one GPU":         {gpus: 1, want: "11111"},
+		"two GPUs":        {gpus: 2, want: "----1"},
+		"two machines":    {group: &sweeps.Rendezvous{Machines: 2}, want: "----1"},
+		"setup":           {gpus: 2, setup: []string{"SLURM_NTASKS=1"}, want: "----1"},
+		"env":             {gpus: 2, task: sweeps.Task{Env: map[string]string{"SLURM_NTASKS": "2"}}, want: "2---1"},
+		"srun in a shell": {gpus: 2, task: sweeps.Task{Command: []string{"sh", "-c", "/usr/bin/srun python train.py"}}, want: "11111"},
+		"srun":            {gpus: 2, task: sweeps.Task{Command: []string{"srun", "python", "train.py"}}, want: "11111"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.task.Trainer = "mlp" // needs no servers for loggers

@@ -138,17 +138,21 @@ func (r *resultFolder) find(dir string, ahead func(dir string) time.Duration, be
 	hasResult func(string) bool,
 ) (file, text string, own bool) {
 	const (
-		size = 256 << 10
-		tick = 10 * time.Millisecond // the clock of a file system may be late
+		size     = 256 << 10
+		tick     = 10 * time.Millisecond // the clock of a file system may be late
+		mostSkew = 24 * time.Hour
 	)
 	likeliest, changed := -1, time.Time{}
-	consider := func(path string, entry fs.DirEntry, offset time.Duration) {
+	consider := func(path string, entry fs.DirEntry) {
 		below, _ := filepath.Rel(dir, path)
 		st, err := entry.Info()
 		if err != nil || !st.Mode().IsRegular() || st.Size() > size || isOutput(st) {
 			return
 		}
-		modified := st.ModTime().Add(-offset)
+		if began.Sub(st.ModTime()) > mostSkew { // measuring a clock writes to the directory, which may be a linked dataset
+			return
+		}
+		modified := st.ModTime().Add(-ahead(filepath.Dir(path)))
 		if modified.Before(began.Add(-tick)) || modified.After(ended.Add(tick)) {
 			return
 		}
@@ -188,12 +192,8 @@ func (r *resultFolder) find(dir string, ahead func(dir string) time.Duration, be
 		if below, _ := filepath.Rel(dir, l.Dir); !l.Complete && resultsName().MatchString(below) {
 			files, _ = os.ReadDir(l.Dir) // its series are the results of earlier runs, which may have the same names
 		}
-		if len(files) == 0 {
-			return
-		}
-		offset := ahead(l.Dir) // a link may lead to another file system
 		for _, e := range files {
-			consider(filepath.Join(l.Dir, e.Name()), e, offset)
+			consider(filepath.Join(l.Dir, e.Name()), e)
 		}
 	})
 	if file != "" {

@@ -2,6 +2,7 @@ package home
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,12 +14,12 @@ import (
 
 // A signal does not reach a coordinator on another machine that shares its home, so the coordinator also watches its stop file. It creates
 // the file, and a request overwrites it, because a network file system may report a new file as missing for a minute. Each text names the
-// process, so no request outlives it.
+// process, so no request outlives it. The texts are equally long, so that a request needs no room on a full disk.
 
 func stopFile(dir string) string { return filepath.Join(dir, "coordinator.stop") }
 
 func runningText(h fileio.Holder) string  { return "running " + h.Process }
-func stoppingText(h fileio.Holder) string { return "stop " + h.Process }
+func stoppingText(h fileio.Holder) string { return "stop it " + h.Process }
 
 // WatchStopFile returns a context that also ends when another machine asks the coordinator of this process to stop.
 func (s *Server) WatchStopFile(ctx context.Context) (context.Context, error) {
@@ -36,21 +37,38 @@ func (s *Server) WatchStopFile(ctx context.Context) (context.Context, error) {
 	return ctx, nil
 }
 
-// CheckStopFile returns an error unless the coordinator that holds the home's lease watches its stop file.
+// CheckStopFile returns an error unless the coordinator that holds the home's lease watches its stop file, and this process
+// can write to it.
 func CheckStopFile(dir string, h fileio.Holder) error {
-	if text := readLine(stopFile(dir)); text != runningText(h) && text != stoppingText(h) {
+	text := readLine(stopFile(dir))
+	if text != runningText(h) && text != stoppingText(h) {
 		return fmt.Errorf("%w: the coordinator on the machine %s is an earlier release, which cannot be stopped from here\nhint: repeat this command on %[2]s",
 			sweeps.ErrUnavailable, h.Machine)
+	}
+	return overwriteStopFile(dir, text)
+}
+
+func overwriteStopFile(dir, text string) error {
+	f, err := os.OpenFile(stopFile(dir), os.O_WRONLY, 0)
+	if err == nil {
+		_, err = f.WriteString(text)
+		err = errors.Join(err, f.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("%w: write to the coordinator's stop file: %w", sweeps.ErrStorage, err)
 	}
 	return nil
 }
 
-// StopElsewhere asks the coordinator that holds the home's lease to stop, and waits until it has released the lease.
+// WithdrawStop takes back a request that the coordinator has not answered.
+func WithdrawStop(dir string, h fileio.Holder) error { return overwriteStopFile(dir, runningText(h)) }
+
+// StopElsewhere asks the coordinator that holds the home's lease to stop, and waits until it has released the lease. After an error, the
+// request still stands.
 func StopElsewhere(ctx context.Context, dir string, h fileio.Holder) error {
 	const patience = 45 * time.Second
-	overwrite := func(text string) error { return os.WriteFile(stopFile(dir), []byte(text+"\n"), 0o600) }
-	if err := overwrite(stoppingText(h)); err != nil {
-		return fmt.Errorf("%w: ask the coordinator on the machine %s to stop: %w", sweeps.ErrStorage, h.Machine, err)
+	if err := overwriteStopFile(dir, stoppingText(h)); err != nil {
+		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf(
 		"%w: the coordinator on the machine %s does not answer its stop file within %s\nhint: end process %d there, and repeat this command",
@@ -59,7 +77,6 @@ func StopElsewhere(ctx context.Context, dir string, h fileio.Holder) error {
 	for fileio.LastHolder(dir).Process == h.Process {
 		select {
 		case <-ctx.Done():
-			_ = overwrite(runningText(h)) // it must not stop at some later time, when nobody restarts it
 			return context.Cause(ctx)
 		case <-time.After(100 * time.Millisecond):
 		}

@@ -16,12 +16,18 @@ func TestACoordinatorThatDoesNotAnswerItsStopFile(t *testing.T) {
 	if err := CheckStopFile(dir, holder); err == nil || !strings.Contains(err.Error(), "repeat this command on login2") {
 		t.Errorf("for a released coordinator, the error is %v", err)
 	}
+	if err := writeLine(stopFile(dir), runningText(holder), ""); err != nil {
+		t.Fatal(err)
+	}
 	synctest.Test(t, func(t *testing.T) {
 		if err := StopElsewhere(t.Context(), dir, holder); err == nil || !strings.Contains(err.Error(), "on the machine login2 does not answer") {
 			t.Errorf("the error is %v", err)
 		}
 	})
-	if text := readLine(stopFile(dir)); text != runningText(holder) {
-		t.Errorf("the request was not withdrawn: %q", text)
+	if text := readLine(stopFile(dir)); text != stoppingText(holder) {
+		t.Errorf("the request does not stand: %q", text)
+	}
+	if err := WithdrawStop(dir, holder); err != nil || readLine(stopFile(dir)) != runningText(holder) {
+		t.Errorf("the request was not withdrawn (%v)", err)
 	}
 }

@@ -86,7 +86,9 @@ func (a *commands) stopCoordinator(ctx context.Context, r coordinatorRequest) (r
 	if err := errors.Join(err, process.checkStop()); err != nil {
 		return reply, err
 	}
-	if isUnmanaged := !process.isRunning && hasLiveHolder(a.Config.Home); reply.Launches && !isUnmanaged {
+	if reply.Launches && !process.isRunning && hasLiveHolder(a.Config.Home) {
+		reply.Problems = append(reply.Problems, "the coordinator and its jobs keep running, because "+a.unmanagedCause())
+	} else if reply.Launches {
 		defer a.endJobs(ctx, r, &reply)()
 	}
 	err = process.stop(ctx)
@@ -164,18 +166,18 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	if running && !next.Binary.Exists() {
 		return reply, fmt.Errorf("cannot restart the coordinator with other flags, because its binary has been replaced: %s", problem)
 	}
-	if err := process.checkStop(); err != nil {
-		return reply, err
-	}
-	if flagValues(last.Flags).launches() && !reply.Launches { // swath down would no longer know of them
-		defer a.endJobs(ctx, r, &reply)()
-	}
 	if process.elsewhere != nil { // it moves here, where its port may be taken
 		next, problem = a.withFreePort(r, last, next, coordinatorProcess{})
 		reply.Flags = flagValues(next.Flags).String()
 		if problem != "" {
 			reply.Problems = append(reply.Problems, problem)
 		}
+	}
+	if err := process.checkRestart(next.Address); err != nil {
+		return reply, err
+	}
+	if flagValues(last.Flags).launches() && !reply.Launches { // swath down would no longer know of them
+		defer a.endJobs(ctx, r, &reply)()
 	}
 	var login []string
 	if r.remote && (reply.Launches || flagValues(last.Flags).launches()) {
@@ -189,9 +191,15 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	return reply, a.replaceCoordinator(ctx, process, last, next, login)
 }
 
+// unmanagedCause says how to stop a coordinator that swath up has not started.
+func (a *commands) unmanagedCause() string {
+	h := fileio.LastHolder(a.Config.Home)
+	return fmt.Sprintf("swath up did not start it\nhint: stop that process (%d on %s; use scancel for a job), and repeat this command", h.PID, h.Machine)
+}
+
 // unmanagedProblems says what swath up cannot do to a coordinator that it has not started.
 func (a *commands) unmanagedProblems(last, next home.Start) (problems []string) {
-	const cause = "swath up did not start it\nhint: stop that process, and repeat this command; running trials continue"
+	cause := a.unmanagedCause() + "; running trials continue"
 	build := home.Running(a.Config.Home).Build
 	if order, known := build.Compare(next.Build); known && order < 0 && !home.ServedByRun(a.Config.Home) {
 		problems = append(problems, fmt.Sprintf("the coordinator runs %s, and is not upgraded, because %s", build, cause))
@@ -220,6 +228,9 @@ func withoutDowngrade(last, next home.Start, running bool) (_ home.Start, proble
 func (a *commands) replaceCoordinator(ctx context.Context, process coordinatorProcess, last, next home.Start, login []string) error {
 	ctx = context.WithoutCancel(ctx) // an interruption must not leave the home without a coordinator
 	if err := process.stop(ctx); err != nil {
+		if process.elsewhere != nil { // it must not stop at some later time, when nobody restarts it
+			err = errors.Join(err, home.WithdrawStop(a.Config.Home, *process.elsewhere))
+		}
 		return err
 	}
 	next.Dir = last.Dir

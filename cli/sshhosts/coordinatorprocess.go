@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"syscall"
 
 	"swath/cli/home"
 	"swath/internal/fileio"
 	"swath/launch"
+	"swath/sweeps"
 )
 
 // coordinatorProcess is the coordinator that swath up has started, on this machine or on another one that shares the home.
@@ -45,6 +47,24 @@ func (c coordinatorProcess) checkStop() error {
 		return nil
 	}
 	return home.CheckStopFile(c.home, *c.elsewhere)
+}
+
+// checkRestart returns an error if a running coordinator could be stopped, but not started again on this machine at an address.
+func (c coordinatorProcess) checkRestart(addr string) error {
+	if !c.isRunning {
+		return nil
+	}
+	err := errors.Join(c.checkStop(), home.CheckSpace(c.home))
+	if err == nil && c.elsewhere != nil {
+		sharesNetwork := freeAddress(net.JoinHostPort(c.elsewhere.Machine, "0"), "") != "" // then it has the port itself, as in a container
+		if !sharesNetwork && freeAddress(addr, "") == "" {
+			err = fmt.Errorf("%w: this machine cannot listen on %s\nhint: repeat this command on %s, or with another --listen", sweeps.ErrInvalid, addr, c.elsewhere.Machine)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("the coordinator continues as before: %w", err)
+	}
+	return nil
 }
 
 // stop ends the coordinator, if it is running, and waits for that.

@@ -161,6 +161,9 @@ func TestSlurmWithTwoLoginNodes(t *testing.T) {
 	second.ok("swath up").Stderr(t, "coordinator ready")
 	second.await(bothBusy)
 
+	// An address that this node does not have must not cost the coordinator.
+	first.run("swath up --listen login2:7420").Want(t, 2).Stderr(t, "continues as before", "repeat this command on login2")
+
 	// New options move it back, and then there again.
 	first.ok("swath up --launch slurm --max 3 -- -p gpu").Stderr(t, "restarted with the new flags")
 	first.await(bothBusy)
