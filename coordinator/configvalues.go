@@ -39,8 +39,8 @@ func (r *configReader) read(t *sweeps.Trial) (unswept, swept map[string]any, err
 		r.projects[t.Run.Code] = p
 	}
 	unswept, swept = map[string]any{}, map[string]any{}
-	task := r.file.Task()
-	for _, name := range slices.Backward(p.program.EditableConfigs(task, t.Params)) {
+	task, params := r.file.Task(), sweeps.WithSeedName(t.Params, r.file.SeedName)
+	for _, name := range slices.Backward(p.program.EditableConfigs(task, params)) {
 		config, isRead := p.configs[name]
 		if !isRead {
 			i := slices.IndexFunc(p.text.Files, func(f sweeps.SourceFile) bool { return f.Path == path.Clean(name) && f.InVersion() && !f.Omitted })
@@ -51,8 +51,7 @@ func (r *configReader) read(t *sweeps.Trial) (unswept, swept map[string]any, err
 			p.configs[name] = config
 		}
 		maps.Copy(unswept, config.Values)
-		getsAll := slices.Contains(task.Settings, name) || command.CopiedSettings(task.Command, nil).Path == name
-		maps.Copy(swept, config.Swept(t.Params, func(param string) bool { return !getsAll && p.program.HasOption(param) }))
+		maps.Copy(swept, config.Swept(p.program.SettingsFile(task, r.file.Config, name, params), params))
 	}
 	for key := range swept {
 		delete(unswept, key)

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
+	"swath/coordinator/dispatch"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/sweeps"
@@ -36,6 +38,35 @@ func (c *Coordinator) AddSeeds(ctx context.Context, nameOrID string, request swe
 		}
 		return l.repetitions(sw.Next, list)
 	})
+}
+
+// SetSeedName chooses the option or config key that gets a sweep's added seeds. It fails if trials have had their seeds elsewhere,
+// because a rerun would then change their results.
+func (c *Coordinator) SetSeedName(ctx context.Context, nameOrID, name, defaultSeed string) (*sweeps.SweepStatus, error) {
+	sw, err := c.find(nameOrID)
+	if err != nil {
+		return nil, err
+	}
+	trials, err := c.rows(sw.ID)
+	if err != nil {
+		return nil, err
+	}
+	hasSeed := func(t *sweeps.Trial) bool {
+		_, has := t.Params[sweeps.SeedParam]
+		return has && t.State != sweeps.TrialFailed
+	}
+	if name != sw.Code.SeedName && slices.ContainsFunc(trials, hasSeed) {
+		return nil, fmt.Errorf("%w: trials of sweep %q already have seeds that did not set %s; hint: run its file as a new sweep, with --name",
+			sweeps.ErrConflict, sw.Name, name)
+	}
+	event := func(sw *sweeps.Sweep) dispatch.Event {
+		return dispatch.SetSeedName{Sweep: sw, Name: name, Default: defaultSeed}
+	}
+	if _, err := c.revise(ctx, sw, event); err != nil {
+		return nil, err
+	}
+	c.specs.Forget(sw.ID)
+	return c.Sweep(string(sw.ID))
 }
 
 // repetitions returns the trials with added seeds, from an index on.

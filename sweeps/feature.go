@@ -50,6 +50,8 @@ const (
 	FeatureFinalValues Feature = "final-values"
 	// FeatureHandover collects the results that jobs have left in the coordinator's home while they could not reach it.
 	FeatureHandover Feature = "job-handover"
+	// FeatureDestinations is [ConfigExact] in a worker, and [Code.SeedName] in a coordinator.
+	FeatureDestinations Feature = "parameter-destinations"
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
@@ -84,7 +86,8 @@ var history = []struct {
 // Features returns the features of this version. Add new ones here.
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
-		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover)
+		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover,
+		FeatureDestinations)
 }
 
 // Releases returns the releases that do not list their features, newest first.

@@ -173,7 +173,7 @@ func writeSettings(root, work string, task *sweeps.Task, st *sweeps.SweepStatus,
 	dir, names := filepath.Join(root, work), command.NamesOf(t.ID, t.Index, st.Name)
 	names["artifacts"], names["checkpoints"] = filepath.Join(root, trialDir, "artifacts"), filepath.Join(root, trialDir, "checkpoint")
 	values := code.Values(dir, task)
-	task, given := values.Resume(task, t.Params, command.NoCheckpoint)
+	task, given := values.Resume(task, sweeps.WithSeedName(t.Params, st.Code.SeedName), command.NoCheckpoint)
 	d, err := code.Deliver(dir, task, st.Code.Config, values, given, names.Params(given))
 	for _, f := range d.Files {
 		name := path.Join(trialDir, "artifacts", f.Artifact)

@@ -26,6 +26,7 @@ import (
 type extendOptions struct {
 	best     int
 	seeds    int
+	seedName string
 	where    string
 	settle   bool
 	within   float64
@@ -60,7 +61,7 @@ results have a warning. --fresh trains from the beginning instead, and --resume 
 --best N selects the N best configurations, with all of their seeds and folds. Of several objectives, the first decides.
 
 --seeds N repeats the selected configurations with other seeds, until each has N. Each seed runs with every
-fold, and is never stopped early.
+fold, and is never stopped early. If the script has several seeds, extend asks which one should vary.
 
 --settle adds seeds to the best configuration and its rivals until no other can be better by more than
 --within. Three fresh seeds then give an unbiased value. It adds the key settle to the sweep's stored file.
@@ -81,6 +82,8 @@ resources, disk and dashboard apply only then.`,
 				return fmt.Errorf("--within must be greater than 0, not %v", opt.within)
 			case changed("max-seeds") && opt.maxSeeds < spec.MinSeeds:
 				return fmt.Errorf("--max-seeds must be at least %d, not %d", spec.MinSeeds, opt.maxSeeds)
+			case opt.seedName != "" && !opt.settle && opt.seeds == 0:
+				return errors.New("--seed-name needs --seeds or --settle")
 			case opt.fresh && opt.resume:
 				return errors.New("--fresh and --resume exclude each other")
 			case opt.resume && (opt.settle || opt.seeds > 0):
@@ -93,6 +96,7 @@ resources, disk and dashboard apply only then.`,
 	}
 	cmd.Flags().IntVar(&opt.best, "best", 0, "select the N best configurations")
 	cmd.Flags().IntVar(&opt.seeds, "seeds", 0, "repeat the selected configurations with other seeds, until each has N")
+	cmd.Flags().StringVar(&opt.seedName, "seed-name", "", "the option or config key that gets the added seeds, if the script has several")
 	cmd.Flags().StringVar(&opt.where, "where", "", "with --best: consider only the trials that match this expression (as for swath results)")
 	cmd.Flags().BoolVar(&opt.fresh, "fresh", false, "train the new trials from the beginning, like plain runs")
 	cmd.Flags().BoolVar(&opt.resume, "resume", false, "resume from the checkpoints, without a warning in the results")
@@ -142,6 +146,9 @@ func (a *commands) settle(ctx context.Context, args []string, opt extendOptions)
 		return fmt.Errorf("--settle chooses the trials itself, so it takes only a sweep\nhint: run `swath extend %s --settle`", sweep)
 	}
 	return a.extendSweep(ctx, sweep, func(ctx context.Context, cl *home.Client, told io.Writer, before *sweeps.SweepStatus) (*sweeps.SweepStatus, error) {
+		if _, err := a.chooseSeed(ctx, cl, before, opt.seedName); err != nil {
+			return nil, err
+		}
 		st, err := cl.Settle(ctx, string(before.ID), opt.within, opt.maxSeeds)
 		if err != nil {
 			return nil, err
@@ -203,7 +210,11 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 			}
 		}
 		if opt.seeds > 0 {
-			return addSeeds(ctx, cl, told, f, before.ID, indices, opt.seeds)
+			defaultSeed, err := a.chooseSeed(ctx, cl, before, opt.seedName)
+			if err != nil {
+				return nil, err
+			}
+			return addSeeds(ctx, cl, told, before.ID, indices, opt.seeds, defaultSeed)
 		}
 		var options []string
 		for i := range changes {
@@ -241,8 +252,7 @@ func printAdded(w io.Writer, st *sweeps.SweepStatus, effects []string) {
 }
 
 // addSeeds repeats the configurations of some trials until each has so many seeds.
-func addSeeds(ctx context.Context, cl *home.Client, told io.Writer, f *sweepfile.File, id sweeps.SweepID, indices []int64, total int) (*sweeps.SweepStatus, error) {
-	defaultSeed, _ := f.ParameterDefault(sweeps.SeedParam)
+func addSeeds(ctx context.Context, cl *home.Client, told io.Writer, id sweeps.SweepID, indices []int64, total int, defaultSeed string) (*sweeps.SweepStatus, error) {
 	st, effects, err := cl.AddSeeds(ctx, string(id), indices, total, defaultSeed)
 	if err != nil {
 		return nil, err

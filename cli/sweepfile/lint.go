@@ -41,7 +41,7 @@ func (f *File) mistakes() (all []mistake) {
 	params := sweeps.Params{}    // of all of them, because some may lack one
 	for i, n := f.Plan.Skip(0), 0; i < f.Plan.Size() && n < maxCompared; i, n = f.Plan.Skip(i+1), n+1 {
 		if p, err := f.Plan.At(i); err == nil {
-			for name, v := range p.Params {
+			for name, v := range f.withSeedName(p.Params) {
 				params[name], values[name] = v, append(values[name], v)
 			}
 		}
@@ -57,6 +57,7 @@ func (f *File) mistakes() (all []mistake) {
 		warn(true, "parameters", "%s", sweeps.MessageLines(command.MultirunWarning))
 	}
 	d, err := f.deliver(params)
+	err = cmp.Or(f.deliveryError(), err)
 	if err != nil {
 		warn(errors.Is(err, sweeps.ErrInvalid) || len(task.Settings) > 0, "command", "%s", console.OneLine(err))
 		return all
@@ -222,7 +223,7 @@ func (f *File) unpassed(task *sweeps.Task, params sweeps.Params, outsideFiles []
 			}
 		}
 	}
-	if text = strings.ToLower(text); text == "" || strings.Contains(text, "swath") || strings.Contains(text, "wandb") {
+	if text == "" || command.MayAskForParameters(text) {
 		return nil, ""
 	}
 	return names, advice

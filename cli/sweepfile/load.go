@@ -44,6 +44,9 @@ type File struct {
 	withoutGoal []byte
 	// ObjectiveOpen says that the file leaves its metric open, as a proposed file does. Then the objective comes from what the first trial prints.
 	ObjectiveOpen bool
+
+	isRecorded bool  // it belongs to a sweep, whose record says where the parameters go
+	seed       *Seed // the result of newSeed
 }
 
 // Options are the flags of the commands that read a sweep file.
@@ -178,7 +181,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	var grave spec.FileErrors
 	for _, m := range slices.Concat(f.mistakes(), f.escapedSettings(), f.overriddenSettings(), f.sharedOutputs(), f.gpuMistakes(a.hasGPUs), f.containerMistakes(),
-		f.resumeMistakes(), f.budgetMistakes(), f.unrestoredOutputs()) {
+		f.seedMistakes(), f.resumeMistakes(), f.budgetMistakes(), f.unrestoredOutputs()) {
 		if opt.strict && m.grave {
 			if m.hint != "" {
 				m.Message += ": " + m.hint
@@ -193,6 +196,9 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	if grave != nil {
 		return nil, grave
+	}
+	if f.addsSeeds() != "" && f.FindSeed().IsLost {
+		a.Note("note: %s", LostSeedNote)
 	}
 	if note := f.hiddenNote(); note != "" {
 		a.Note("%s", note)
@@ -297,7 +303,7 @@ func (f *File) checkProgram() error {
 	if err != nil {
 		return err
 	}
-	if _, err := f.deliver(planned.Params); err != nil && len(f.Spec.Settings) > 0 {
+	if err := f.deliveryError(); err != nil && (len(f.Spec.Settings) > 0 || errors.Is(err, code.ErrMissingKey)) {
 		return f.Spec.ErrorAt("settings", "%s", console.OneLine(err))
 	}
 	argv, err := f.Argv(planned)
@@ -394,7 +400,7 @@ func ParseRecorded(st *sweeps.SweepStatus) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &File{Path: st.File, Source: st.Source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: st.WorkDir}, nil
+	return &File{Path: st.File, Source: st.Source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: st.WorkDir, isRecorded: true}, nil
 }
 
 // Refresh replaces the file with the sweep's current version, and reports whether it changed.

@@ -116,7 +116,8 @@ func (a *Loader) PlanReuse(ctx context.Context, f *File) error {
 		return err
 	}
 	defer cl.Close()
-	n, of, err := cl.FindReusable(ctx, sweeps.Submission{Source: f.Source, File: f.Path, Program: f.ProgramDigest(), Code: sweeps.Code{Version: f.codeVersion()}})
+	code := sweeps.Code{Version: f.codeVersion(), Config: f.configRule(), SeedName: f.SeedName()}
+	n, of, err := cl.FindReusable(ctx, sweeps.Submission{Source: f.Source, File: f.Path, Program: f.ProgramDigest(), Code: code})
 	if err != nil {
 		return err
 	}

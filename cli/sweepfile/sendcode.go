@@ -25,7 +25,7 @@ const maxCode = 256 << 20
 // snapshot. Without such a request, a directory that cannot be copied is only reported, because the workers may have
 // it.
 func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, away bool) (sweeps.Code, error) {
-	seed, _ := f.ParameterDefault(sweeps.SeedParam)
+	seed := f.newSeed().Default
 	if f.Spec.Trainer != "" {
 		return sweeps.Code{Seed: seed}, nil
 	}

@@ -20,8 +20,77 @@ import (
 
 // deliver says how a worker would give parameters to the program.
 func (f *File) deliver(params sweeps.Params) (*code.Delivery, error) {
+	return f.deliverAsNamed(f.withSeedName(params))
+}
+
+// deliverAsNamed is deliver for parameters whose seed keeps its name.
+func (f *File) deliverAsNamed(params sweeps.Params) (*code.Delivery, error) {
+	task, rule := f.Spec.Task(), sweeps.ConfigExact
+	if f.isRecorded {
+		rule = f.Spec.Config
+	}
+	return code.Deliver(f.WorkDir, task, rule, code.Values(f.WorkDir, task), params, params)
+}
+
+// shapes returns the parameters of one trial for each set of names and kinds of values, because those decide which keys are set.
+func (f *File) shapes() (list []sweeps.Params) {
+	const most = 100
+	first, err := f.first()
+	if err != nil || f.Spec.Trainer != "" {
+		return nil
+	}
 	task := f.Spec.Task()
-	return code.Deliver(f.WorkDir, task, sweeps.ConfigNamed, code.Values(f.WorkDir, task), params, params)
+	if len(code.Values(f.WorkDir, task).Program.EditableConfigs(task, first.Params)) == 0 {
+		return []sweeps.Params{first.Params}
+	}
+	seen := map[string]bool{}
+	for i, n := f.Plan.Skip(0), 0; i < f.Plan.Size() && n < maxChecked && len(list) < most; i, n = f.Plan.Skip(i+1), n+1 {
+		p, err := f.Plan.At(i)
+		if err != nil {
+			continue
+		}
+		var shape strings.Builder
+		for _, leaf := range p.Params.Leaves() {
+			shape.WriteString(leaf.Path + "\n")
+			_, isList := leaf.Value.([]any)
+			if text, _ := leaf.Value.(string); isList || command.SettingsFormat(text) {
+				shape.WriteString(sweeps.FormatValue(leaf.Value))
+			}
+		}
+		if !seen[shape.String()] {
+			seen[shape.String()], list = true, append(list, p.Params)
+		}
+	}
+	return list
+}
+
+// deliveryError returns the first error that a trial would have in getting its parameters.
+func (f *File) deliveryError() error {
+	for _, params := range f.shapes() {
+		if _, err := f.deliver(params); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// configRule returns the rule for a new sweep of the file.
+func (f *File) configRule() sweeps.ConfigRule {
+	needsExactRule := func(params sweeps.Params) bool {
+		if f.Spec.Settle != nil {
+			params = withParameter(params, sweeps.SeedParam)
+		}
+		return code.NeedsExactRule(f.WorkDir, f.Spec.Task(), f.withSeedName(params))
+	}
+	switch {
+	case f.Spec.Trainer != "":
+		return sweeps.ConfigDefault
+	case slices.ContainsFunc(f.shapes(), needsExactRule):
+		return sweeps.ConfigExactOnly
+	case f.wrongDefault() != "":
+		return sweeps.ConfigNamedOnly
+	}
+	return sweeps.ConfigExact
 }
 
 // wrongDefault returns the config file with which released versions train in place of the one that the command names; empty for none.
@@ -115,22 +184,66 @@ func (f *File) overriddenSettings() (all []mistake) {
 	return all
 }
 
-// CommandNote shows the command of the first trial, and the parameters that it finds in config files.
+// CommandNote shows the command of the first trial, and the options and config keys that the parameters set.
 func (f *File) CommandNote() string {
 	first, err := f.first()
 	if err != nil || f.Spec.Trainer != "" || f.function() != "" || len(f.Spec.Refused) > 0 {
 		return ""
 	}
-	d, _ := f.deliver(first.Params) // Read has warned
 	argv, err := f.Argv(first)
 	if err != nil || strings.Contains(strings.Join(f.Spec.Command, " "), "${envvar:") { // a variable may be a secret
 		return ""
 	}
 	note := fmt.Sprintf("trial %d runs: %s", first.Index, strings.TrimPrefix(command.Quoted(argv...), "/usr/bin/env "))
-	for _, file := range d.Files {
-		note += fmt.Sprintf("\nits copy of %s sets %s", file.Path, strings.Join(file.Keys, ", "))
+	var files []string
+	byFile := map[string][]string{}
+	for _, d := range f.destinations() {
+		if byFile[d.File] == nil {
+			files = append(files, d.File)
+		}
+		if d.IsRenamed() {
+			d.Key += " (from " + d.Parameter + ")"
+		}
+		byFile[d.File] = append(byFile[d.File], d.Key)
+	}
+	for _, file := range files {
+		subject := "command"
+		if file != "" {
+			subject = "copy of " + file
+		}
+		note += fmt.Sprintf("\nits %s sets %s", subject, strings.Join(byFile[file], ", "))
 	}
 	return note
+}
+
+// RenamedNote lists the parameters that set an option or a key of another name; empty if there are none.
+func (f *File) RenamedNote() string {
+	var lines []string
+	for _, d := range f.destinations() {
+		if d.IsRenamed() {
+			lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s sets %s in %s", d.Parameter, d.Key, d.File), " in "))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// destinations returns where the parameters of any trial go.
+func (f *File) destinations() (all []code.Destination) {
+	task := f.Spec.Task()
+	for _, params := range f.shapes() {
+		delivery, _ := f.deliver(params) // Read has warned
+		_, hasSeed := params[sweeps.SeedParam]
+		for _, d := range delivery.Destinations(task, code.Values(f.WorkDir, task).Program) {
+			if hasSeed && d.Parameter == f.SeedName() {
+				d.Parameter = sweeps.SeedParam
+			}
+			_, isParameter := params.Get(d.Parameter) // and not the option that names a copy
+			if isParameter && !slices.Contains(all, d) {
+				all = append(all, d)
+			}
+		}
+	}
+	return all
 }
 
 // InFull returns an assignment with the full name of its parameter, if it has a short name for the same config key, as the summary does.

@@ -57,17 +57,34 @@ func ReadConfig(name string, text []byte) Config {
 	return c
 }
 
-// Swept returns the values that parameters replace, by their full keys. A parameter that is only passed as an option counts if it has
-// the full key as its name.
-func (c Config) Swept(params sweeps.Params, isOnlyOption func(name string) bool) map[string]any {
-	swept, names := map[string]any{}, slices.Collect(maps.Keys(params))
-	for _, leaf := range params.Leaves() {
-		keys := c.file.find(leaf.Path)
-		if len(keys) != 1 || c.file.hasLongerName(leaf.Path, keys[0], names, params) {
-			continue
+// Keys returns the full keys outside of lists, in order.
+func (c Config) Keys() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.file.places)), func(key string) bool { return c.file.places[key].listed })
+}
+
+// FullKeys returns the keys that the parameters of f match, by the dotted names of the parameters and of their members.
+func (c Config) FullKeys(f SettingsFile, params sweeps.Params) map[string]string {
+	keys := map[string]string{}
+	match := func(parameter, name string) {
+		if at := c.file.keysOf(f, parameter, name, params); len(at) == 1 {
+			keys[name] = at[0]
 		}
-		if keys[0] == leaf.Path || !isOnlyOption(leaf.Path) {
-			swept[keys[0]] = leaf.Value
+	}
+	for _, parameter := range f.Keys {
+		match(parameter, parameter)
+		for name := range leaves(parameter, params[parameter]) {
+			match(parameter, name)
+		}
+	}
+	return keys
+}
+
+// Swept returns the values that the parameters of f replace, by their full keys.
+func (c Config) Swept(f SettingsFile, params sweeps.Params) map[string]any {
+	swept, keys := map[string]any{}, c.FullKeys(f, params)
+	for _, leaf := range params.Leaves() {
+		if key, has := keys[leaf.Path]; has {
+			swept[key] = leaf.Value
 		}
 	}
 	return swept

@@ -2,6 +2,7 @@ package command
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,7 +19,9 @@ func TestConfigValuesInEveryFormat(t *testing.T) {
 	} {
 		for _, text := range []string{text, "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")} {
 			c := ReadConfig(name, []byte(text))
-			if !maps.Equal(c.Values, want) || !maps.Equal(c.Swept(sweeps.Params{"rate": 0.5, "other": 1.0, "size": 1.0}, func(name string) bool { return name == "size" }), map[string]any{"data.rate": 0.5}) {
+			params := sweeps.Params{"rate": 0.5, "other": 1.0, "size": 1.0}
+			file := SettingsFile{Keys: slices.Collect(maps.Keys(params)), Exact: []string{"size"}}
+			if !maps.Equal(c.Values, want) || !maps.Equal(c.Swept(file, params), map[string]any{"data.rate": 0.5}) {
 				t.Errorf("%s %q has %v", name, text, c.Values)
 			}
 		}

@@ -10,12 +10,12 @@ import (
 
 // This file finds the numbers and texts that have a name in a program's source, and says how a sweep can set them.
 
-// constant is a number or a text with a name: lr = 0.1, Adam(lr=0.1) or {"lr": 0.1}.
+// constant is a number or a text with a name: lr = 0.1 or {"lr": 0.1}.
 type constant struct {
 	name, kind, value string
 	key               string // the name with what stands between it and the value
 	at                int
-	statement         bool // it is set by a statement, rather than an argument or an entry
+	statement         bool // it is set by a statement, rather than an entry of a dictionary
 	indented          bool
 }
 
@@ -45,8 +45,11 @@ func (s *source) constants() (all []constant) {
 			}
 		}
 		c.statement, c.indented = depth == 0 && part(3) == "" && strings.Contains(c.key, "="), strings.HasSuffix(part(1), " ") || strings.HasSuffix(part(1), "\t")
-		inTuple := depth == 0 && s.text[from+at[0]] == ','                            // as in a, b = 1, 2
-		if s.code()[c.at] == s.text[c.at] && (depth > 0 || c.statement) && !inTuple { // and it is no comment
+		inTuple := depth == 0 && s.text[from+at[0]] == ',' // as in a, b = 1, 2
+		// A keyword argument does not count, because nothing shows whether its call is the one that trains.
+		isEntry := depth > 0 && strings.Contains(c.key, ":")
+		isComment := s.code()[c.at] != s.text[c.at]
+		if (isEntry || c.statement) && !inTuple && !isComment {
 			all = append(all, c)
 		}
 		from += max(at[1]-1, at[5]) // the comma also begins the next one

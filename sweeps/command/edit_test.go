@@ -10,10 +10,11 @@ func TestAProgramIsChangedToReadItsConstants(t *testing.T) {
 	const parser = "import argparse\ndef main():\n    parser = argparse.ArgumentParser()\n    parser.add_argument('--steps', type=int, default=15)\n    args = parser.parse_args()\n"
 	for _, c := range []struct{ name, source, names, lines string }{
 		{"a statement", "from __future__ import print_function\nimport torch\nlr = 1e-2  # the rate\n", "lr", `+import os|-lr = 1e-2  # the rate|+lr = float(os.environ.get("LR", 1e-2))  # the rate`},
-		{"an entry, an argument and a text", "import os, sys\np = {\n  'lr': 0.1,\n}\nfit(p, width=3,\n  kind='a')\n", "lr width kind",
-			`-  'lr': 0.1,|+  'lr': float(os.environ.get("LR", 0.1)),|-fit(p, width=3,|+fit(p, width=int(os.environ.get("WIDTH", 3)),|-  kind='a')|+  kind=os.environ.get("KIND", 'a'))`},
-		{"an option", parser + "    fit(lr=0.8)\n", "lr", `+    parser.add_argument("--lr", type=float, default=0.8)|-    fit(lr=0.8)|+    fit(lr=args.lr)`},
-		{"another function", parser + "def train():\n    fit(lr=0.8)\n", "lr", ""},
+		{"an entry and a text", "import os, sys\np = {\n  'lr': 0.1,\n}\nkind = 'a'\n", "lr kind",
+			`-  'lr': 0.1,|+  'lr': float(os.environ.get("LR", 0.1)),|-kind = 'a'|+kind = os.environ.get("KIND", 'a')`},
+		{"an option", parser + "    lr = 0.8\n", "lr", `+    parser.add_argument("--lr", type=float, default=0.8)|-    lr = 0.8|+    lr = args.lr`},
+		{"a keyword argument", parser + "    fit(lr=0.8)\n", "lr", ""},
+		{"another function", parser + "def train():\n    lr = 0.8\n", "lr", ""},
 		{"a second value", "import torch\nlr = 0.1\nlr = 0.2\n", "lr", ""},
 		{"no import", "lr = 0.1\n", "lr", ""},
 		{"a parameter of another name", "import torch\nlr = 0.1\n", "lr rate", ""},

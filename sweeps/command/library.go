@@ -151,6 +151,7 @@ func (m making) define(name, group string) bool {
 			}
 			inherit := func() {
 				for _, base := range word().FindAllString(s.code()[at[1]:s.end(at[1], "\n")], -1) {
+					m.incomplete = m.incomplete || base == name // it extends another module's class of the same name
 					m.define(base, group)
 				}
 			}

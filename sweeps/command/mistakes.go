@@ -19,7 +19,7 @@ import (
 // beginning of a name.
 func (p *Program) Lacks(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		if !p.showsAll() || name == sweeps.SeedParam || slices.Contains(p.known, underscored(name)) {
+		if !p.showsAll() || p.incomplete || name == sweeps.SeedParam || slices.Contains(p.known, underscored(name)) {
 			return true
 		}
 		for option := range p.options {
@@ -30,6 +30,12 @@ func (p *Program) Lacks(names []string) []string {
 		return false
 	})
 }
+
+// IsIncomplete reports whether the program may have options that its source does not show.
+func (p *Program) IsIncomplete() bool { return p.incomplete || p.installed || p.trains != "" }
+
+// IsKnown reports whether the source shows all ways in which the program takes parameters.
+func (p *Program) IsKnown() bool { return !p.IsIncomplete() && (p.showsAll() || p.deaf || p.lenient) }
 
 // showsAll reports whether the program takes only the options that its source shows.
 func (p *Program) showsAll() bool {
@@ -68,6 +74,9 @@ func (p *Program) abbreviates(name string, params sweeps.Params) bool {
 
 // Needs returns the options without which the program does not run, if neither the parameters nor the words of the command give them.
 func (p *Program) Needs(command, names []string) (needed []string) {
+	if p.incomplete {
+		return nil
+	}
 	sub := cmp.Or(p.Names(command), p.Subcommand(names))
 	given := map[string]bool{} // by the names of options: an option has several names
 	for _, word := range slices.Concat(command, names) {

@@ -55,3 +55,29 @@ func (s *source) withAssigned(names []string, before int) []string {
 	}
 	return names
 }
+
+var (
+	// otherParser matches an ArgumentParser that is subclassed or reads files of arguments, or names the module that it comes from.
+	otherParser = lazyregexp.New(`(?m)\b(\w+)\.ArgumentParser\(|^\s*from\s+(\S+)\s+import\b.*\bArgumentParser\b|\bconfigargparse\b|` +
+		`\bclass \w+\([\w.]*\bArgumentParser\)|\bfromfile_prefix_chars\b`)
+	// parserUser matches a function that gets the parser, and so may add options.
+	parserUser = lazyregexp.New(`\b(\w+)\(\s*(?:\w+=)?\w*parser\s*[,)]`)
+)
+
+// hasExternalParser reports whether code other than argparse and these files takes part in parsing the arguments.
+func hasExternalParser(files []*source) bool {
+	for _, s := range files {
+		if !strings.Contains(s.text, "arser") {
+			continue // faster than the expressions, and a program may have a thousand modules
+		}
+		isOther := func(m []string) bool { return m[1]+m[2] != "argparse" }
+		isUndefined := func(m []string) bool {
+			return !slices.ContainsFunc(files, func(f *source) bool { return strings.Contains(f.text, "def "+m[1]+"(") })
+		}
+		if slices.ContainsFunc(otherParser().FindAllStringSubmatch(s.code(), -1), isOther) ||
+			slices.ContainsFunc(parserUser().FindAllStringSubmatch(s.code(), -1), isUndefined) {
+			return true
+		}
+	}
+	return false
+}

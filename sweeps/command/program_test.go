@@ -254,7 +254,7 @@ func TestConstantsOfAProgramAreReplaced(t *testing.T) {
 		{"a number", "t.py", "import torch\nlr = 1e-2 # rate\nwidth = [3]", "lr width", "replace line 2 with `import os; lr = float(os.environ.get(\"LR\", 1e-2))`"},
 		{"whole numbers and texts", "t.py", "LR='a'\nwidth = 3\n", "lr width", "replace line 1 with `import os; LR = os.environ.get(\"LR\", 'a')`, and replace line 2 with `import os; width = int(os.environ.get(\"WIDTH\", 3))`"},
 		{"a function", "t.py", "def main():\n    lr = 0.1\n    width = 3\n    fit(lr=lr)\ndef test():\n    width = 4\n", "lr width", "replace line 2 with `import os; lr = float(os.environ.get(\"LR\", 0.1))`"},
-		{"arguments of calls", "t.py", "fit(model, lr=0.1, width=3)\ntest(width=3)\n", "lr width", "write `lr=float(os.environ.get(\"LR\", 0.1))` in line 1, and import os"},
+		{"arguments of calls", "t.py", "fit(model, lr=0.1, width=3)\ntest(width=3)\n", "lr width", "make it read its arguments, or the environment variables LR, WIDTH"},
 		{"an entry of a dictionary", "t.py", "t = Trainer(net, optimizer_param={'lr': 0.001})\nnet.save_params('params.pkl')\n", "lr width", "write `'lr': float(os.environ.get(\"LR\", 0.001))` in line 1, and import os"},
 		{"beside an argument by position", "t.py", "from transformers.training_args import TrainingArguments\nimport sys\nwidth = sys.argv[1] if len(sys.argv) > 1 else 8\nlr = 4\nargs = TrainingArguments(lr)\n", "lr",
 			"replace line 4 with `import os; lr = int(os.environ.get(\"LR\", 4))`"},

@@ -31,6 +31,10 @@ type SettingsFile struct {
 	// Word is the path as the command has it; empty if a parameter or the option's default names the file.
 	Word string
 	Keys []string // the parameters that can only be in the file, as they are no options
+	// Exact are those of Keys that match only a key of exactly their name, and no suffix.
+	Exact []string
+	// Partial also sets the members of a group of which the file lacks some, because another file may have those.
+	Partial bool
 }
 
 // SettingsFiles returns the config files that a program reads with a command and these parameters. There are none if all parameters are
@@ -195,21 +199,22 @@ func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Par
 	}
 	rest, values := maps.Clone(params), map[string]any{}
 	for _, key := range f.Keys {
-		found := map[string]any{}
-		given := maps.Collect(leaves(key, params[key]))
-		for name, value := range given {
-			at := file.find(name)
+		found, isComplete := map[string]any{}, true
+		for name, value := range leaves(key, params[key]) {
+			at := file.keysOf(f, key, name, params)
 			if len(at) > 1 {
 				return nil, nil, fmt.Errorf("%w: parameter %s matches several keys (%s) in %s; hint: use the key's full name", sweeps.ErrInvalid, name, strings.Join(at, ", "), f.Path)
 			}
-			for _, path := range at {
-				if !file.hasLongerName(name, path, f.Keys, params) {
-					found[path] = value
-				}
+			if len(at) == 0 {
+				isComplete = false
+				continue
 			}
+			found[at[0]] = value
 		}
-		if len(found) == len(given) && len(given) > 0 {
+		if isComplete || f.Partial {
 			maps.Copy(values, found)
+		}
+		if isComplete {
 			delete(rest, key)
 		}
 	}
@@ -221,6 +226,18 @@ func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Par
 		return nil, nil, fmt.Errorf("write the config file %s: %w", f.Path, err)
 	}
 	return changed, rest, nil
+}
+
+// keysOf returns the full keys that a parameter may mean. name is the parameter itself, or the dotted name of one of its members.
+func (s *settings) keysOf(f SettingsFile, parameter, name string, params sweeps.Params) []string {
+	at := s.find(name)
+	if slices.Contains(f.Exact, parameter) {
+		at = slices.DeleteFunc(at, func(key string) bool { return key != name })
+	}
+	if len(at) == 1 && s.hasLongerName(name, at[0], f.Keys, params) {
+		return nil
+	}
+	return at
 }
 
 // hasLongerName reports whether another parameter names a key more fully. The shorter name must then reach the program in another way,

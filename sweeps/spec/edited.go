@@ -36,7 +36,7 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 		}
 		s.legacySearch = !slices.Contains(sw.Features, sweeps.FeatureSearch2)
 		s.legacyReading = !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
-		s.Config = sw.Code.Config
+		s.Config, s.SeedName = sw.Code.Config, sw.Code.SeedName
 		if plan.ownSeed = sw.Code.Seed; i > 0 {
 			plan.Follow(before, sw.Versions[i-1])
 		}
@@ -48,7 +48,7 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 // Follow lets the plan of a new version of a sweep's file continue where the plan of the previous version v ended. The plan
 // must not have been used.
 func (p *Plan) Follow(before *Plan, v sweeps.Version) {
-	p.ownSeed, p.spec.Config = before.ownSeed, before.spec.Config
+	p.ownSeed, p.spec.Config, p.spec.SeedName = before.ownSeed, before.spec.Config, before.spec.SeedName
 	p.spec.legacySearch, p.spec.legacyReading = before.spec.legacySearch, before.spec.legacyReading
 	for _, q := range append([]*Plan{p}, p.more...) {
 		q.spec.Space.exact = before.spec.Space.exact

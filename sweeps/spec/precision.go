@@ -17,6 +17,9 @@ func (s *Spec) Requirements() []sweeps.Requirement {
 	if s.Config == sweeps.ConfigNamedOnly {
 		list = append(list, workerFeature(sweeps.FeatureSettings))
 	}
+	if s.Config == sweeps.ConfigExactOnly {
+		list = append(list, workerFeature(sweeps.FeatureDestinations))
+	}
 	asks := func(p *param) bool {
 		return p.name() == "precision" && (slices.Contains(p.values, any("bf16")) || slices.Contains(p.included, any("bf16")))
 	}

@@ -46,7 +46,7 @@ parser.add_argument('--model-ema-decay', type=float, default=0.9998)`, nil, "lr_
 		{"arguments with comments", head + "parser.add_argument('--lr',  # rate\n    type=float, default=0.1,  # tuned\n)", nil, "lr (0.01, 0.1, 1.0)", "", ""},
 		{"Lightning", "class Net(LightningModule):\n    def __init__(self, width: int = 8, learning_rate=0.1):\n        self.depth: int = 3\nclass Data(LightningDataModule):\n    def __init__(self, batch_size: int = 32): pass\ncli = LightningCLI(Net, Data, seed_everything_default=1)", nil, "model.learning_rate (0.01, 0.1, 1.0)", "", ""},
 		{"constants", "import torch\ninput_size = 784\nhidden_size = 500\nlearning_rate = 0.001\nprint(1)", nil, "learning_rate (0.0001, 0.001, 0.01)", "", ""},
-		{"a constant beside an option", head + "parser.add_argument('--steps', type=int, default=15)\nargs = parser.parse_args()\nLBFGS(lr=0.8)\nfit(depth=2)\nfit(depth=3)", nil, "lr (0.4, 0.8, 0.9)", "", ""},
+		{"a constant beside an option", head + "parser.add_argument('--steps', type=int, default=15)\nargs = parser.parse_args()\nlr = 0.8\nfit(depth=2)\nfit(depth=3)", nil, "lr (0.4, 0.8, 0.9)", "", ""},
 		{"variables", "import os\nwidth = int(os.environ.get('WIDTH', 64))\nlr = float(os.getenv(\"LR\", 0.1))\nepochs = 3", nil, "lr (0.01, 0.1, 1.0)", "", ""},
 		{"variables of a shell", "#!/bin/bash\nWIDTH=${WIDTH:-64}\nfit --lr ${LR:-0.1} $WIDTH", nil, "lr (0.01, 0.1, 1.0)", "", ""},
 		{"arguments of a shell", "#!/bin/bash\nfit --lr ${1:-0.1}", nil, "lr (0.01, 0.1, 1.0)", "", ""},

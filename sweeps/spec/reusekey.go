@@ -57,5 +57,11 @@ func (s *Spec) SweepReuseKey(program string) string {
 	if s.ReadsFinalValues() {
 		program += " " + string(sweeps.FeatureFinalValues)
 	}
+	if s.Config == sweeps.ConfigExactOnly {
+		program += " " + string(s.Config)
+	}
+	if s.SeedName != "" && s.Repeat > 0 {
+		program += " seed=" + s.SeedName
+	}
 	return s.ReuseKey(program)
 }

@@ -112,6 +112,11 @@ func inSnakeCase(dotted string) (name, last string) {
 	return name, name[strings.LastIndexByte(name, '.')+1:]
 }
 
+// IsSeed reports whether an option or a config key with this default value is a seed, by the rule for parameters.
+func IsSeed(name string, value any) bool {
+	return isSeedName(name) && InferRole(name, []any{value}) == Average
+}
+
 func isSeedName(name string) bool {
 	_, last := inSnakeCase(name)
 	return seedName().MatchString(last)

@@ -54,6 +54,7 @@ func TestAConfigAtAFixedPath(t *testing.T) {
 
 	left := laptop.read("project/checkpoints/model.pt")
 	laptop.write("project/sweep.yaml", strings.Replace(readmeFile(t), "# settings:", "settings:", 1))
+	laptop.ok("swath plan sweep.yaml").Stderr(t, "its copy of config/train.yaml sets lr, width")
 	laptop.ok(counted + "local")
 	laptop.checkStatCalls(100_000)
 	laptop.ok("swath up gpu1 --slots 2 && swath run sweep.yaml --run-cap 4")

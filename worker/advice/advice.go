@@ -47,7 +47,7 @@ func About(t Trial) []sweeps.Hint {
 	case t.Task.Objective != "" && t.Outcome.Class == sweeps.ClassExit && t.Read.Unexplained(t.Task.Objective, t.Outcome.Message):
 		return []sweeps.Hint{sweeps.Hintf(sweeps.WarnRemark, "the script printed a value of %s and no error message; hint: if this exit code does not mean failure, wrap the command in sh -c 'PROGRAM; true'", t.Task.Objective)}
 	}
-	return []sweeps.Hint{sweeps.Remark(cmp.Or(t.lacksNeighbor(), t.refused(), t.aboutData()))}
+	return []sweeps.Hint{sweeps.Remark(cmp.Or(t.lacksNeighbor(), t.linkedDirectory(), t.refused(), t.aboutData()))}
 }
 
 // aimless returns advice about a sweep that names no metric, and so has no results, though its program prints one.

@@ -3,6 +3,7 @@ package advice
 import (
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -42,7 +43,27 @@ func (t *Trial) lacksNeighbor() string {
 		file, code.SettingsLine(t.Task, filepath.ToSlash(file)))
 }
 
+// linkedDirectory returns advice if the script failed on a directory that is a link in its view.
+func (t *Trial) linkedDirectory() string {
+	if !t.Task.NeedsView() || !linkError().MatchString(t.Outcome.Message) {
+		return ""
+	}
+	const tail = 4 << 10
+	printed, directory := t.printed(exec.Stderr), "DIRECTORY"
+	for _, m := range quotedPath().FindAllStringSubmatch(string(printed[max(0, len(printed)-tail):]), -1) {
+		name := filepath.Clean(m[1])
+		if info, err := os.Stat(filepath.Join(t.Task.WorkDir, name)); err == nil && info.IsDir() && filepath.IsLocal(name) && name != "." {
+			directory = filepath.ToSlash(name)
+		}
+	}
+	return fmt.Sprintf("the project's directories are links in the trial's view, so the script cannot delete or replace them; "+
+		"hint: give each trial its own, with outputs: [%s]", strings.Join(append(slices.Clone(t.Task.Outputs), directory), ", "))
+}
+
 var (
+	// linkError matches how Python refuses to remove or replace a link to a directory. Some versions of rmtree lose their message.
+	linkError   = lazyregexp.New(`on a symbolic link|NotADirectoryError|\[Errno None\]`)
+	quotedPath  = lazyregexp.New(`["']([\w./-]+)["']`)
 	missingFile = lazyregexp.New(`(?i)no such file|not ?found|does not exist|cannot find`)
 	secondJob   = lazyregexp.New(`HYDRA\S*\]\s+#1 :`)
 )

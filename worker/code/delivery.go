@@ -8,7 +8,6 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -20,7 +19,8 @@ type Delivery struct {
 	Params sweeps.Params // those that the command passes
 	Rest   []string      // the names of those that are in no file
 
-	replaced map[string]string // the words of the command that change
+	replaced map[string]string      // the words of the command that change
+	matches  map[string]Destination // the keys that parameters and their members match, even if they were not set
 }
 
 // EditedFile is a config file with a trial's parameters.
@@ -28,19 +28,30 @@ type EditedFile struct {
 	Path     string // of the original
 	Artifact string // the name of the copy
 	Text     []byte
-	Keys     []string // the parameters that it has
-	InPlace  bool     // the trial finds it at Path; otherwise, the command names the artifact
+	Keys     []string          // the parameters that it has
+	FullKeys map[string]string // the keys that were set, by the dotted names of their parameters
+	InPlace  bool              // the trial finds it at Path; otherwise, the command names the artifact
 }
 
 // Deliver edits the config files of a task's program in a directory. inFiles are the given parameters as files hold them.
 func Deliver(dir string, task *sweeps.Task, rule sweeps.ConfigRule, values command.Values, given, inFiles sweeps.Params) (*Delivery, error) {
-	d := &Delivery{Params: maps.Clone(given), Rest: slices.Sorted(maps.Keys(given)), replaced: map[string]string{}}
-	if err := d.editInPlace(dir, task, values.Program, inFiles); err != nil {
-		return d, err
+	d := &Delivery{Params: maps.Clone(given), Rest: slices.Sorted(maps.Keys(given)), replaced: map[string]string{}, matches: map[string]Destination{}}
+	err := d.editInPlace(dir, task, rule, values.Program, inFiles)
+	switch file := command.CopiedSettings(task.Command, nil).Path; {
+	case err != nil:
+	case file != "":
+		err = d.editByMacro(dir, task, values.Program.SettingsFile(task, rule, file, given), inFiles)
+	default:
+		err = d.editByOption(dir, task, rule, values, inFiles)
 	}
-	if f := command.CopiedSettings(task.Command, given); f.Path != "" {
-		return d, d.editByMacro(dir, task, f, inFiles)
+	if err == nil && rule.IsExact() {
+		err = d.checkGroups(task, values.Program, inFiles)
 	}
+	return d, err
+}
+
+// editByOption edits the config file that an option of the program names.
+func (d *Delivery) editByOption(dir string, task *sweeps.Task, rule sweeps.ConfigRule, values command.Values, inFiles sweeps.Params) error {
 	items := task.Command
 	if rule == sweeps.ConfigDefault || !command.Passes(task) {
 		items = nil
@@ -56,7 +67,7 @@ func Deliver(dir string, task *sweeps.Task, rule sweeps.ConfigRule, values comma
 		}
 		edited, err := d.edit(dir, f, inFiles)
 		if errors.Is(err, sweeps.ErrInvalid) {
-			return d, err
+			return err
 		}
 		if edited == nil {
 			continue // the program says what is wrong
@@ -72,7 +83,7 @@ func Deliver(dir string, task *sweeps.Task, rule sweeps.ConfigRule, values comma
 		}
 		break
 	}
-	return d, nil
+	return nil
 }
 
 func isNamed(task *sweeps.Task, parameter string) bool {
@@ -81,24 +92,45 @@ func isNamed(task *sweeps.Task, parameter string) bool {
 
 // edit adds a file, and returns nil if it has none of the parameters.
 func (d *Delivery) edit(dir string, f command.SettingsFile, params sweeps.Params) (*EditedFile, error) {
-	name, text, rest, err := SetIn(dir, f, params)
-	if err != nil || name == "" {
+	path, original, err := readConfig(dir, f.Path)
+	if original == nil || err != nil {
 		return nil, err
+	}
+	shown, name := f.Path, filepath.Base(path)
+	f.Path = path
+	text, rest, err := f.Set(original, params)
+	if err != nil {
+		return nil, err
+	}
+	matches, fullKeys := command.ReadConfig(path, original).FullKeys(f, params), map[string]string{}
+	for parameter, key := range matches {
+		d.matches[parameter] = Destination{parameter, shown, key}
+	}
+	if text == nil {
+		return nil, nil
+	}
+	for _, parameter := range f.Keys {
+		_, remains := rest[parameter]
+		for _, member := range members(parameter, params) {
+			if key := matches[member]; key != "" && (!remains || f.Partial) {
+				fullKeys[member] = key
+			}
+		}
 	}
 	if slices.ContainsFunc(d.Files, func(other EditedFile) bool { return other.Artifact == name }) {
 		name = fmt.Sprintf("%d-%s", len(d.Files)+1, name)
 	}
 	keys := slices.DeleteFunc(slices.Clone(f.Keys), func(key string) bool { _, remains := rest[key]; return remains })
 	d.Rest = slices.DeleteFunc(d.Rest, func(key string) bool { return slices.Contains(keys, key) })
-	d.Files = append(d.Files, EditedFile{Path: f.Path, Artifact: name, Text: text, Keys: keys})
+	d.Files = append(d.Files, EditedFile{Path: shown, Artifact: name, Text: text, Keys: keys, FullKeys: fullKeys})
 	return &d.Files[len(d.Files)-1], nil
 }
 
 // editInPlace edits the files of the key settings. A key is set in each file that has it, because one may override another.
-func (d *Delivery) editInPlace(dir string, task *sweeps.Task, program *command.Program, params sweeps.Params) error {
+func (d *Delivery) editInPlace(dir string, task *sweeps.Task, rule sweeps.ConfigRule, program *command.Program, params sweeps.Params) error {
 	fullKeys := map[string]string{}
 	for _, file := range task.Settings {
-		edited, err := d.edit(dir, command.SettingsFile{Path: file, Keys: slices.Sorted(maps.Keys(params))}, params)
+		edited, err := d.edit(dir, program.SettingsFile(task, rule, file, params), params)
 		if errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("settings: %s: %w in %s", file, fs.ErrNotExist, dir)
 		} else if err != nil {
@@ -107,15 +139,58 @@ func (d *Delivery) editInPlace(dir string, task *sweeps.Task, program *command.P
 			continue
 		}
 		edited.InPlace = true
-		found := command.SettingsFile{Path: file, Keys: edited.Keys}.Find(edited.Text)
-		for _, name := range edited.Keys {
-			key := strings.Join(found[name], "")
+		for _, name := range slices.Sorted(maps.Keys(edited.FullKeys)) {
+			key := edited.FullKeys[name]
 			if other, has := fullKeys[name]; has && other != key {
 				return fmt.Errorf("%w: parameter %s matches several keys (%s, %s) in the files of settings; hint: use the key's full name", sweeps.ErrInvalid, name, other, key)
 			}
-			if fullKeys[name] = key; command.Passes(task) && !program.HasOption(name) && !isNamed(task, name) {
-				delete(d.Params, name)
+			fullKeys[name] = key
+		}
+	}
+	for name := range params {
+		if slices.ContainsFunc(members(name, params), func(member string) bool { return fullKeys[member] == "" }) {
+			continue
+		}
+		d.Rest = slices.DeleteFunc(d.Rest, func(other string) bool { return other == name })
+		if command.Passes(task) && !program.HasOption(name) && !isNamed(task, name) {
+			delete(d.Params, name)
+		}
+	}
+	return nil
+}
+
+// members returns the dotted names of a group's members, or else the parameter's own name.
+func members(name string, params sweeps.Params) (names []string) {
+	for _, leaf := range (sweeps.Params{name: params[name]}).Leaves() {
+		names = append(names, leaf.Path)
+	}
+	if names == nil {
+		return []string{name}
+	}
+	return names
+}
+
+// ErrMissingKey is the error for a member of a group that its config file lacks.
+var ErrMissingKey = errors.New("has no such key")
+
+// checkGroups returns an error if a group belongs in a config file that lacks one of its members. The trial would be ranked under
+// values that it did not get.
+func (d *Delivery) checkGroups(task *sweeps.Task, program *command.Program, params sweeps.Params) error {
+	passesAny := command.Passes(task) && (program.TakesAnyKey() || !command.PassesEach(task))
+	for _, name := range d.Rest {
+		if passesAny || isNamed(task, name) || program.OptionFor(task, name) != "" || slices.Contains(task.Inputs, name) {
+			continue
+		}
+		file, missing := d.matches[name].File, ""
+		for _, member := range members(name, params) {
+			if match, has := d.matches[member]; has {
+				file = match.File
+			} else {
+				missing = member
 			}
+		}
+		if file != "" && missing != "" {
+			return fmt.Errorf("%w: a value of %s has %s, but %s %w; hint: add the key to the file", sweeps.ErrInvalid, name, missing, file, ErrMissingKey)
 		}
 	}
 	return nil

@@ -13,24 +13,27 @@ import (
 // SetIn returns the text of a program's config file with parameters in it, and the file's name. If the path is a directory, its only file
 // counts. rest has the parameters that are no keys of the file. The name is empty if the file has none of them.
 func SetIn(dir string, f command.SettingsFile, params sweeps.Params) (name string, text []byte, rest sweeps.Params, err error) {
-	path := f.Path
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(dir, path)
-	}
-	if entries, err := os.ReadDir(path); err == nil && len(entries) == 1 && entries[0].Type().IsRegular() {
-		path = filepath.Join(path, entries[0].Name())
-		f.Path = path
-	}
-	if !command.SettingsFormat(path) {
-		return "", nil, params, nil
-	}
-	if text, err = os.ReadFile(path); err != nil {
-		return "", nil, nil, err
+	if f.Path, text, err = readConfig(dir, f.Path); text == nil || err != nil {
+		return "", nil, params, err
 	}
 	if text, rest, err = f.Set(text, params); text != nil && err == nil {
-		name = filepath.Base(path)
+		name = filepath.Base(f.Path)
 	}
 	return name, text, rest, err
+}
+
+// readConfig returns a config file, or the only file of a directory, with its path. The text is nil if the format is unknown.
+func readConfig(dir, file string) (string, []byte, error) {
+	path := (&Program{dir: dir}).abs(file)
+	if entries, err := os.ReadDir(path); err == nil && len(entries) == 1 && entries[0].Type().IsRegular() {
+		path = filepath.Join(path, entries[0].Name())
+		file = path
+	}
+	if !command.SettingsFormat(path) {
+		return file, nil, nil
+	}
+	text, err := os.ReadFile(path)
+	return file, text, err
 }
 
 // namedFiles are the files that [Named] has read, as programs, by directory and name.

@@ -1,0 +1,170 @@
+package sweepfile
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
+	"swath/worker/code"
+)
+
+// This file finds the option or config key that gets the seeds of repeat, settle and extend.
+
+// Seed is an option or a full config key that seeds the program.
+type Seed struct{ Name, Default string }
+
+// SeedSearch is what a program does with the parameter seed.
+type SeedSearch struct {
+	// Candidates are the program's seeds, if the parameter reaches none by its own name.
+	Candidates []Seed
+	// IsLost says that the parameter reaches nothing, and that there is no candidate.
+	IsLost bool
+	// Default is the value that the parameter replaces, if it reaches the program.
+	Default string
+}
+
+// Names lists the candidates.
+func (s SeedSearch) Names() (names []string) {
+	for _, seed := range s.Candidates {
+		names = append(names, seed.Name)
+	}
+	return names
+}
+
+// LostSeedNote announces trials whose seeds reach nothing.
+const LostSeedNote = "swath found no option or config key for the seed, so repeated trials are exact copies unless the script chooses its own seed"
+
+// FindSeed looks for the destination of the seed that swath adds. It finds nothing if the sweep file has a seed of its own.
+func (f *File) FindSeed() (found SeedSearch) {
+	found.Default, _ = f.ParameterDefault(sweeps.SeedParam)
+	task := f.Spec.Task()
+	first, err := f.first()
+	hasOwnSeed := slices.ContainsFunc(f.Spec.Space.Parameters(), func(p spec.ParameterInfo) bool { return spec.IsSeed(p.Name, nil) })
+	isNamed := strings.Contains(strings.Join(task.Command, " "), "${seed") || strings.Contains(strings.Join(task.Command, " "), "$seed")
+	passesJSON := command.Passes(task) && !command.PassesEach(task)
+	if err != nil || task.Trainer != "" || f.function() != "" || f.Spec.DefineByRun || hasOwnSeed || isNamed || passesJSON {
+		return found
+	}
+	values := code.Values(f.WorkDir, task)
+	program, params := values.Program, first.Params.Without(sweeps.SeedParam)
+	isOption := program.OptionFor(task, sweeps.SeedParam) != "" || len(values.Variables(task.Command, sweeps.Params{sweeps.SeedParam: int64(0)})) > 0
+	if isOption && found.Default != "" && found.Default != "None" {
+		return found
+	}
+	keys := f.seedKeys(program, params)
+	delivery, err := f.deliverAsNamed(withParameter(params, sweeps.SeedParam))
+	for _, d := range delivery.Destinations(task, program) {
+		i := slices.IndexFunc(keys, func(s Seed) bool { return s.Name == d.Key })
+		if err == nil && d.Parameter == sweeps.SeedParam && d.File != "" && i >= 0 {
+			return SeedSearch{Default: keys[i].Default}
+		}
+	}
+	configured := program.Configured(code.Script(task), nil, code.Reader(f.WorkDir))
+	mayBeOption := command.Passes(task) && program.IsIncomplete()
+	if isOption || err == nil && mayBeOption {
+		return found
+	}
+	if command.Passes(task) {
+		for _, o := range append(program.Declared(), configured...) {
+			if o.Parameter == sweeps.SeedParam {
+				return SeedSearch{Default: o.Default}
+			}
+			if o.Switch == nil && o.Type != "bool" && spec.IsSeed(o.Parameter, nil) {
+				found.Candidates = append(found.Candidates, Seed{o.Parameter, o.Default})
+			}
+		}
+	}
+	for _, key := range keys {
+		if !slices.Contains(found.Names(), key.Name) {
+			found.Candidates = append(found.Candidates, key)
+		}
+	}
+	isKnown := program.IsKnown() || !command.Passes(task) && len(task.Settings) > 0
+	found.IsLost = found.Candidates == nil && isKnown && !command.MayAskForParameters(f.Program().Text())
+	return found
+}
+
+// withParameter returns the parameters with one more, whose value does not matter.
+func withParameter(params sweeps.Params, name string) sweeps.Params {
+	more := sweeps.Params{name: int64(0)}
+	maps.Copy(more, params)
+	return more
+}
+
+// seedKeys returns the seeds in the config files that a trial with these parameters could get edited.
+func (f *File) seedKeys(program *command.Program, params sweeps.Params) (seeds []Seed) {
+	for _, file := range program.EditableConfigs(f.Spec.Task(), params) {
+		text, _ := code.Reader(f.WorkDir)(file) // an unreadable file has no keys
+		config := command.ReadConfig(file, text)
+		for _, key := range config.Keys() {
+			if !spec.IsSeed(key, config.Values[key]) {
+				continue
+			}
+			if delivery, err := f.deliverAsNamed(withParameter(params, key)); err == nil && !slices.Contains(delivery.Rest, key) {
+				seeds = append(seeds, Seed{key, sweeps.FormatValue(cmp.Or(config.Values[key], any("")))})
+			}
+		}
+	}
+	return seeds
+}
+
+// newSeed returns the [sweeps.Code.SeedName] and the default seed for a new sweep of the file.
+func (f *File) newSeed() Seed {
+	if f.seed == nil {
+		found := f.FindSeed()
+		f.seed = &Seed{Default: found.Default}
+		if len(found.Candidates) == 1 {
+			f.seed = &found.Candidates[0]
+		}
+	}
+	return *f.seed
+}
+
+// SeedName returns the [sweeps.Code.SeedName] of the file's sweep.
+func (f *File) SeedName() string {
+	if f.isRecorded {
+		return f.Spec.SeedName
+	}
+	return f.newSeed().Name
+}
+
+// withSeedName returns parameters as the program gets them.
+func (f *File) withSeedName(params sweeps.Params) sweeps.Params {
+	if _, hasSeed := params[sweeps.SeedParam]; !hasSeed {
+		return params
+	}
+	return sweeps.WithSeedName(params, f.SeedName())
+}
+
+// addsSeeds returns the key by which the file repeats trials with other seeds; empty for none.
+func (f *File) addsSeeds() string {
+	switch {
+	case f.Spec.Repeat > 1:
+		return "repeat"
+	case f.Spec.Settle != nil:
+		return "settle"
+	}
+	return ""
+}
+
+// seedMistakes warns if the seeds of repeat or settle have several possible destinations.
+func (f *File) seedMistakes() []mistake {
+	key := f.addsSeeds()
+	if key == "" {
+		return nil
+	}
+	names := f.FindSeed().Names()
+	if len(names) < 2 {
+		return nil
+	}
+	hint := fmt.Sprintf("list the seeds under `parameters`, as in %s: {values: [0, 1, 2]}", names[0])
+	if key == "repeat" {
+		hint = "remove `repeat`, and " + hint
+	}
+	return []mistake{{FileError: f.Spec.ErrorAt(key, "the script has several seeds (%s), so %s sets none of them", strings.Join(names, ", "), key), hint: hint}}
+}

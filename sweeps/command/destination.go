@@ -1,0 +1,49 @@
+package command
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"swath/sweeps"
+)
+
+// This file decides which options and config keys a parameter sets.
+
+// OptionFor returns the option with which a task's command passes a parameter. It is empty if neither the command nor the source shows one.
+func (p *Program) OptionFor(task *sweeps.Task, name string) string {
+	if line := strings.Join(task.Command, " "); strings.Contains(line, "${"+name+"}") {
+		written := regexp.MustCompile(`(?:^|\s)(--?[\w.-]+)[= ]["']?\$\{` + regexp.QuoteMeta(name) + `\}["']?(?:\s|$)`)
+		if m := written.FindStringSubmatch(line); m != nil {
+			return m[1]
+		}
+	}
+	switch o := p.option(name); {
+	case !Passes(task):
+		return ""
+	case o != nil:
+		return o.Name
+	case slices.Contains(p.known, underscored(name)):
+		return "--" + name
+	}
+	return ""
+}
+
+// SettingsFile returns how parameters match the keys of one of a task's config files.
+func (p *Program) SettingsFile(task *sweeps.Task, rule sweeps.ConfigRule, file string, params sweeps.Params) SettingsFile {
+	f := SettingsFile{Path: file, Keys: slices.Sorted(maps.Keys(params))}
+	isListed := slices.Contains(task.Settings, file)
+	getsAll := isListed || CopiedSettings(task.Command, nil).Path == file
+	f.Partial = isListed && rule.IsExact()
+	for _, name := range f.Keys {
+		isOption := p.HasOption(name)
+		if getsAll {
+			isOption = rule.IsExact() && p.OptionFor(task, name) != ""
+		}
+		if isOption {
+			f.Exact = append(f.Exact, name)
+		}
+	}
+	return f
+}

@@ -1,0 +1,85 @@
+package code
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"swath/sweeps"
+)
+
+func writeProject(t *testing.T, files map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+func TestDestinations(t *testing.T) {
+	t.Parallel()
+	dir := writeProject(t, map[string]string{
+		"t.py":   "p = argparse.ArgumentParser()\np.add_argument('--epochs')\np.add_argument('--width')\n",
+		"a.json": `{"width": 1, "warmup": {"epochs": 1}, "opt": {"type": "sgd", "lr": 1}}`, "b.json": `{"opt": {"lr": 2}}`,
+	})
+	adam := map[string]any{"type": "adam", "lr": 0.5}
+	for _, c := range []struct {
+		command, settings string
+		params            sweeps.Params
+		want              string
+		differs           bool
+	}{
+		{"${args}", "a.json", sweeps.Params{"epochs": 9.0}, "[{epochs  --epochs}]", true},
+		{"${args}", "a.json", sweeps.Params{"width": 9.0, "lr": 9.0}, "[{width  --width} {lr a.json opt.lr} {width a.json width}]", false},
+		{"", "a.json", sweeps.Params{"epochs": 9.0}, "[{epochs a.json warmup.epochs}]", false},
+		{"--rate ${lr}", "a.json", sweeps.Params{"lr": 9.0}, "[{lr  --rate}]", true},
+		{"--out runs/${lr}", "a.json", sweeps.Params{"lr": 9.0}, "[{lr a.json opt.lr}]", false},
+		{"${settings:a.json} ${args}", "", sweeps.Params{"epochs": 9.0, "lr": 9.0}, "[{epochs  --epochs} {lr a.json opt.lr}]", true},
+		{"", "a.json b.json", sweeps.Params{"opt": adam}, "[{opt.lr a.json opt.lr} {opt.type a.json opt.type} {opt.lr b.json opt.lr}]", true},
+		{"", "b.json", sweeps.Params{"opt": adam}, "has opt.type, but b.json has no such key", true},
+		{"", "b.json", sweeps.Params{"opt": map[string]any{"eps": 1.0}}, "has opt.eps, but b.json has no such key", false},
+	} {
+		task := &sweeps.Task{Command: strings.Fields("python t.py " + c.command), Settings: strings.Fields(c.settings)}
+		values := Values(dir, task)
+		d, err := Deliver(dir, task, sweeps.ConfigExact, values, c.params, c.params)
+		got := fmt.Sprint(d.Destinations(task, values.Program))
+		if err != nil {
+			got = err.Error()
+		}
+		if differs := NeedsExactRule(dir, task, c.params); !strings.Contains(got, c.want) || differs != c.differs {
+			t.Errorf("%s with %v: got %s, want %s; differs from the release: %v", c.command, c.params, got, c.want, differs)
+		}
+	}
+}
+
+func TestClaimsNeedTheWholeParserOfTheScriptThatRuns(t *testing.T) {
+	t.Parallel()
+	const parser = "p = argparse.ArgumentParser()\np.add_argument('--data', required=True)\n"
+	for _, c := range []struct {
+		command, source string
+		claims          bool
+	}{
+		{"python -u t.py", parser, true},
+		{"torchrun --nproc_per_node 2 t.py", "lr = 1\n", true},
+		{"uv run t.py", parser, true},
+		{"bash launch.sh t.py", "lr = 1\n", false},
+		{"uv run mim train t.py", "lr = 1\n", false},
+		{"python -m installed.train t.py", "lr = 1\n", false},
+		{"python t.py", strings.Replace(parser, "argparse", "configargparse", 1), false},
+		{"python t.py", "parser = argparse.ArgumentParser()\nparser.add_argument('--data')\nlibrary.extend(parser)\n", false},
+		{"python t.py", "class Options(library.Options):\n    data: str\nHfArgumentParser((Options,))\n", false},
+	} {
+		dir := writeProject(t, map[string]string{"t.py": c.source, "launch.sh": "python train.py $1"})
+		task, names := &sweeps.Task{Command: strings.Fields(c.command + " ${args}")}, []string{"lr"}
+		program := Values(dir, task).Program
+		unread, _ := program.Unread(names)
+		if claims := len(unread)+len(program.Lacks(names))+len(program.Needs(task.Command, names)) > 0; claims != c.claims {
+			t.Errorf("%s with %q: claims a mistake: %v", c.command, c.source, claims)
+		}
+	}
+}
