@@ -1,8 +1,8 @@
 package sweepcmd
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,13 +21,14 @@ func (a *commands) chooseSeed(ctx context.Context, cl *home.Client, st *sweeps.S
 	}
 	found := f.FindSeed()
 	names := found.Names()
-	name = cmp.Or(strings.TrimLeft(name, "-"), st.Code.SeedName)
+	hasSeeds := f.Spec.Repeat > 0 || f.Spec.Settle != nil
+	isChosen := name != ""
 	switch {
-	case name != "":
-	case len(names) == 0:
-		if found.IsLost {
-			a.Note("note: %s", sweepfile.LostSeedNote)
-		}
+	case isChosen:
+	case st.Code.SeedName != "":
+		name = st.Code.SeedName
+	case len(names) == 0, hasSeeds, len(names) == 1 && found.Reached != "":
+		a.noteSeed(found)
 		return found.Default, nil
 	case len(names) == 1:
 		name = names[0]
@@ -39,16 +40,36 @@ func (a *commands) chooseSeed(ctx context.Context, cl *home.Client, st *sweeps.S
 		}
 	}
 	if name == "" || name != st.Code.SeedName {
-		i := slices.Index(names, name)
+		normalize := func(name string) string { return strings.ReplaceAll(strings.TrimLeft(name, "-"), "-", "_") }
+		i := slices.IndexFunc(names, func(other string) bool { return normalize(other) == normalize(name) })
 		if i < 0 {
 			return "", fmt.Errorf("%q is not a seed that can be chosen\nhint: %s", name, seedChoices(names))
 		}
-		if err := cl.SetSeedName(ctx, string(st.ID), name, found.Candidates[i].Default); err != nil {
+		name = names[i]
+		err := cl.SetSeedName(ctx, string(st.ID), name, found.Candidates[i].Default)
+		if errors.Is(err, sweeps.ErrConflict) && !isChosen { // the sweep has seeds already, or the coordinator is older
+			a.noteSeed(found)
+			return found.Default, nil
+		}
+		if err != nil {
 			return "", err
 		}
 	}
 	a.Note("seed sets %s", name)
 	return "", nil
+}
+
+// noteSeed says what the parameter seed does under its own name, unless it is simply the script's seed.
+func (a *commands) noteSeed(found sweepfile.SeedSearch) {
+	switch {
+	case found.Reached != "":
+		a.Note("seed sets %s", found.Reached)
+	case found.IsLost:
+		a.Note("note: %s", sweepfile.LostSeedNote)
+	case len(found.Candidates) > 0:
+		a.Note("note: this sweep's seeds do not set %s, so repeated trials are exact copies unless the script chooses its own seed",
+			strings.Join(found.Names(), " or "))
+	}
 }
 
 func seedChoices(names []string) string {

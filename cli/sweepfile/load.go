@@ -303,6 +303,9 @@ func (f *File) checkProgram() error {
 	if err != nil {
 		return err
 	}
+	if err := f.seedError(planned.Params); err != nil {
+		return err
+	}
 	if err := f.deliveryError(); err != nil && (len(f.Spec.Settings) > 0 || errors.Is(err, code.ErrMissingKey)) {
 		return f.Spec.ErrorAt("settings", "%s", console.OneLine(err))
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -20,8 +21,10 @@ type Seed struct{ Name, Default string }
 
 // SeedSearch is what a program does with the parameter seed.
 type SeedSearch struct {
-	// Candidates are the program's seeds, if the parameter reaches none by its own name.
+	// Candidates are the program's seeds, unless the parameter is an option or a key of exactly its name.
 	Candidates []Seed
+	// Reached is the candidate that the parameter sets as its unique suffix, such as data.seed; mostly empty.
+	Reached string
 	// IsLost says that the parameter reaches nothing, and that there is no candidate.
 	IsLost bool
 	// Default is the value that the parameter replaces, if it reaches the program.
@@ -50,43 +53,59 @@ func (f *File) FindSeed() (found SeedSearch) {
 	if err != nil || task.Trainer != "" || f.function() != "" || f.Spec.DefineByRun || hasOwnSeed || isNamed || passesJSON {
 		return found
 	}
-	values := code.Values(f.WorkDir, task)
+	values, source := code.Values(f.WorkDir, task), f.Program().Text()
 	program, params := values.Program, first.Params.Without(sweeps.SeedParam)
-	isOption := program.OptionFor(task, sweeps.SeedParam) != "" || len(values.Variables(task.Command, sweeps.Params{sweeps.SeedParam: int64(0)})) > 0
-	if isOption && found.Default != "" && found.Default != "None" {
+	if command.MayAskForParameters(source) && readsSeed().MatchString(source) && !program.HasOption(sweeps.SeedParam) {
 		return found
 	}
-	keys := f.seedKeys(program, params)
-	delivery, err := f.deliverAsNamed(withParameter(params, sweeps.SeedParam))
+	options, keys := f.seedOptions(program), f.seedKeys(program, params)
+	for _, seed := range slices.Concat(options, keys) {
+		if seed.Name == sweeps.SeedParam && (found.Default == "" || found.Default == "None" || slices.Contains(options, seed)) {
+			found.Default = seed.Default
+		}
+		if !slices.Contains(found.Names(), seed.Name) {
+			found.Candidates = append(found.Candidates, seed)
+		}
+	}
+	seeded := withParameter(params, sweeps.SeedParam)
+	delivery, err := f.deliverAsNamed(seeded)
+	isVariable := len(values.Variables(task.Command, sweeps.Params{sweeps.SeedParam: int64(0)})) > 0
+	if isVariable || program.OptionFor(task, sweeps.SeedParam) != "" || slices.Contains(found.Names(), sweeps.SeedParam) {
+		return SeedSearch{Default: found.Default}
+	}
 	for _, d := range delivery.Destinations(task, program) {
 		i := slices.IndexFunc(keys, func(s Seed) bool { return s.Name == d.Key })
-		if err == nil && d.Parameter == sweeps.SeedParam && d.File != "" && i >= 0 {
-			return SeedSearch{Default: keys[i].Default}
+		if err == nil && d.Parameter == sweeps.SeedParam && i >= 0 {
+			found.Reached, found.Default = d.Key, keys[i].Default
+			return found
 		}
 	}
-	configured := program.Configured(code.Script(task), nil, code.Reader(f.WorkDir))
-	mayBeOption := command.Passes(task) && program.IsIncomplete()
-	if isOption || err == nil && mayBeOption {
-		return found
-	}
-	if command.Passes(task) {
-		for _, o := range append(program.Declared(), configured...) {
-			if o.Parameter == sweeps.SeedParam {
-				return SeedSearch{Default: o.Default}
-			}
-			if o.Switch == nil && o.Type != "bool" && spec.IsSeed(o.Parameter, nil) {
-				found.Candidates = append(found.Candidates, Seed{o.Parameter, o.Default})
-			}
-		}
-	}
-	for _, key := range keys {
-		if !slices.Contains(found.Names(), key.Name) {
-			found.Candidates = append(found.Candidates, key)
-		}
+	if err == nil && command.Passes(task) && program.IsIncomplete() { // it may have the option
+		return SeedSearch{Default: found.Default}
 	}
 	isKnown := program.IsKnown() || !command.Passes(task) && len(task.Settings) > 0
-	found.IsLost = found.Candidates == nil && isKnown && !command.MayAskForParameters(f.Program().Text())
+	found.IsLost = found.Candidates == nil && isKnown
 	return found
+}
+
+// readsSeed matches how a script takes the seed from the parameters that swath or W&B gives it.
+var readsSeed = lazyregexp.New(`SWATH_SEED|["']seed["']|\.seed\b[^(]|params\([^()]*\bseed=`)
+
+// seedOptions returns the seeds among the options that the command could set.
+func (f *File) seedOptions(program *command.Program) (seeds []Seed) {
+	task := f.Spec.Task()
+	if !command.Passes(task) {
+		return nil
+	}
+	for _, o := range append(program.Declared(), program.Configured(code.Script(task), nil, code.Reader(f.WorkDir))...) {
+		if o.Switch != nil || o.Type == "bool" || !spec.IsSeed(o.Parameter, nil) {
+			continue
+		}
+		if value, isFixed := program.ValueWithout(task, o.Option); !isFixed {
+			seeds = append(seeds, Seed{o.Parameter, value})
+		}
+	}
+	return seeds
 }
 
 // withParameter returns the parameters with one more, whose value does not matter.
@@ -118,7 +137,7 @@ func (f *File) newSeed() Seed {
 	if f.seed == nil {
 		found := f.FindSeed()
 		f.seed = &Seed{Default: found.Default}
-		if len(found.Candidates) == 1 {
+		if len(found.Candidates) == 1 && found.Reached == "" {
 			f.seed = &found.Candidates[0]
 		}
 	}
@@ -158,13 +177,28 @@ func (f *File) seedMistakes() []mistake {
 	if key == "" {
 		return nil
 	}
-	names := f.FindSeed().Names()
+	found := f.FindSeed()
+	names, effect := found.Names(), "sets only "+found.Reached
 	if len(names) < 2 {
 		return nil
+	}
+	if found.Reached == "" {
+		effect = "does not know which one to set"
 	}
 	hint := fmt.Sprintf("list the seeds under `parameters`, as in %s: {values: [0, 1, 2]}", names[0])
 	if key == "repeat" {
 		hint = "remove `repeat`, and " + hint
 	}
-	return []mistake{{FileError: f.Spec.ErrorAt(key, "the script has several seeds (%s), so %s sets none of them", strings.Join(names, ", "), key), hint: hint}}
+	return []mistake{{FileError: f.Spec.ErrorAt(key, "the script has several seeds (%s), and %s %s", strings.Join(names, ", "), key, effect), hint: hint}}
+}
+
+// seedError returns an error if the trials of repeat or settle could not start, because seed matches several keys.
+func (f *File) seedError(params sweeps.Params) error {
+	for _, m := range f.seedMistakes() {
+		if _, err := f.deliver(withParameter(params, sweeps.SeedParam)); err != nil {
+			m.Message += "\nhint: " + m.hint
+			return m.FileError
+		}
+	}
+	return nil
 }

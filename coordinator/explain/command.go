@@ -57,11 +57,12 @@ func reference(sw *sweeps.Sweep, t *sweeps.Trial) string {
 func repeat(base string, sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) (steps []string, artifacts string) {
 	names, params := command.NamesOf(t.ID, t.Index, sw.Name), base+"/params.json"
 	names["slot"], names["artifacts"], names["checkpoints"] = "0", base+"/artifacts", base+"/checkpoint"
-	argv, err := command.Expand(r.Command, t.Params, command.Values{ParamsFile: params, Names: names})
+	renamed := sweeps.WithSeedName(t.Params, sw.Code.SeedName)
+	argv, err := command.Expand(r.Command, renamed, command.Values{ParamsFile: params, Names: names})
 	if err != nil {
 		argv = r.Command // macros that cannot be expanded are shown as they are
 	}
-	_, given := command.Values{}.Resume(&sweeps.Task{}, t.Params, command.NoCheckpoint)
+	_, given := command.Values{}.Resume(&sweeps.Task{}, sweeps.WithSeed(renamed, sw.Code.SeedName), command.NoCheckpoint)
 	values := string(names.Params(given).JSON())
 	if strings.Contains(strings.Join(argv, " ")+values, names["artifacts"]) {
 		artifacts = names["artifacts"]

@@ -30,6 +30,17 @@ func (p *Program) OptionFor(task *sweeps.Task, name string) string {
 	return ""
 }
 
+// ValueWithout returns the value that an option has without its parameter: the command's, or else the default. isFixed says that the
+// command sets the option after the parameters, which overrides them.
+func (p *Program) ValueWithout(task *sweeps.Task, o *Option) (value string, isFixed bool) {
+	given := p.optionValues(task.Command)[o.Name]
+	if len(given) == 0 {
+		return o.Default, false
+	}
+	args := slices.IndexFunc(task.Command, func(item string) bool { return strings.HasPrefix(item, "${args") })
+	return given[len(given)-1], args >= 0 && len(p.optionValues(task.Command[:args])[o.Name]) < len(given)
+}
+
 // SettingsFile returns how parameters match the keys of one of a task's config files.
 func (p *Program) SettingsFile(task *sweeps.Task, rule sweeps.ConfigRule, file string, params sweeps.Params) SettingsFile {
 	f := SettingsFile{Path: file, Keys: slices.Sorted(maps.Keys(params))}

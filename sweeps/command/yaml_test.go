@@ -85,3 +85,11 @@ func TestParamsYAMLKeepsMappingsInLists(t *testing.T) {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
+
+func TestASweptListKeepsItsTag(t *testing.T) {
+	t.Parallel()
+	got, _, err := SettingsFile{Path: "a.yaml", Keys: []string{"size"}}.Set([]byte("size: !!python/tuple [1]\n"), sweeps.Params{"size": []any{int64(3)}})
+	if err != nil || string(got) != "size: !!python/tuple [3]\n" {
+		t.Errorf("got %q, %v", got, err)
+	}
+}

@@ -31,11 +31,12 @@ func TestAddedSeedsReachTheScriptsSeed(t *testing.T) {
 	t.Parallel()
 	const option = "p.add_argument('--random_seed', type=int, default=1)"
 	for name, c := range map[string]struct{ options, config, choice, note, want string }{
-		"an option":        {option, "", "", "seed sets random_seed", "0\n2\n"},
-		"a key":            {"", `"manual_seed": 1`, "", "seed sets train.manual_seed", "0\n2\n"},
-		"a key named seed": {"", `"seed": 1`, "", "", "0\n2\n"},
-		"several":          {option, `"manual_seed": 1`, "train.manual_seed", "seed sets train.manual_seed", "1 0\n1 2\n"},
-		"none":             {"", `"use_seed": true`, "", "exact copies", "True\n"},
+		"an option":                 {option, "", "", "seed sets random_seed", "0\n2\n"},
+		"a key":                     {"", `"manual_seed": 1`, "", "seed sets train.manual_seed", "0\n2\n"},
+		"a nested seed and another": {option, `"seed": 1`, "random-seed", "seed sets random_seed", "0 1\n2 1\n"},
+		"a key named seed":          {"", `"seed": 1`, "", "seed sets train.seed", "0\n2\n"},
+		"several":                   {option, `"manual_seed": 1`, "train.manual_seed", "seed sets train.manual_seed", "1 0\n1 2\n"},
+		"none":                      {"", `"use_seed": true`, "", "exact copies", "True\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -45,7 +46,7 @@ func TestAddedSeedsReachTheScriptsSeed(t *testing.T) {
 			seen()
 			extend := []string{"extend", "s", "--best", "1", "--seeds", "3", "--home", home}
 			if c.choice != "" {
-				harness.Swath(t, extend...).Want(t, 2).Stderr(t, "random_seed, train.manual_seed", "--seed-name")
+				harness.Swath(t, extend...).Want(t, 2).Stderr(t, "several seeds: random_seed, train.", "--seed-name")
 				extend = append(extend, "--seed-name", c.choice)
 			}
 			harness.Swath(t, extend...).Want(t, 0).Stderr(t, c.note)
@@ -66,6 +67,18 @@ func TestRepeatSetsOneSeed(t *testing.T) {
 			t.Errorf("with --%s, the trials had %q", option, got)
 		}
 	}
+}
+
+func TestARenamedSeedStaysInTheEnvironment(t *testing.T) {
+	t.Parallel()
+	const options = "p.add_argument('--random_seed')\nimport os\np.add_argument('--other', default=os.environ['SWATH_' + 'SEED'])"
+	file, seen := seedProject(t, options, "", "repeat: 2\n")
+	home := t.TempDir()
+	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
+	if got := seen(); got != "0 0\n1 1\n" {
+		t.Errorf("the trials had %q", got)
+	}
+	harness.Swath(t, "explain", "s/1", "--home", home).Stdout(t, "--random_seed=1")
 }
 
 func TestAGroupWithAMissingKeyStartsNoTrial(t *testing.T) {
