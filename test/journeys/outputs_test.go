@@ -32,7 +32,9 @@ func TestAHardCodedOutputPath(t *testing.T) {
 			warned := laptop.ok("swath run sweep.yaml --slots 2 --name shared").Stderr(t, "checkpoints/net/model.json")
 			line := regexp.MustCompile(`outputs: \[.*\]`).FindString(harness.Unwrap(warned.Err))
 			laptop.ok("swath results shared").Stderr(t, line)
-			laptop.write("project/sweep.yaml", laptop.read("project/sweep.yaml")+line+"\n"+c.more)
+			// The pruner would stop trial 1, which the test interrupts.
+			unpruned := strings.Replace(laptop.read("project/sweep.yaml"), "early_terminate:", "# early_terminate:", 1)
+			laptop.write("project/sweep.yaml", unpruned+line+"\n"+c.more)
 			left := laptop.read("project/checkpoints/net/model.json")
 			laptop.ok("swath plan sweep.yaml").Stderr(t, "hidden from the trials", "checkpoints/net/model.json", "keep_last: 1")
 

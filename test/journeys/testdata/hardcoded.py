@@ -26,7 +26,6 @@ for epoch in range(min(model["epoch"], 2) + 1, 4):
     part.write_text(json.dumps(model))
     part.replace(file)
     print(f"epoch={epoch} val_acc={json.loads(file.read_text())['weight']:.9f}", flush=True)
-    os.utime(file)  # a copy that was taken before the line was printed has the previous step, so have it taken again
     with (home / "epochs").open("a") as log:
         print(os.environ.get("SWATH_SWEEP"), index, epoch, file=log)
     while epoch == 2 and index >= int((home / "allowed").read_text() or 0):  # the test decides how far a sweep gets
