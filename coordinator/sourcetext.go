@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"swath/coordinator/files"
 	"swath/sweeps"
 )
 
@@ -60,7 +61,7 @@ func (c *Coordinator) keepSourceText(id sweeps.SweepID, text sweeps.SourceText) 
 
 // AttemptText returns the files that an attempt found when it started, and what it ran.
 func (c *Coordinator) AttemptText(ref sweeps.AttemptRef) (text sweeps.SourceText, run *sweeps.Provenance, err error) {
-	sw, t, err := readRecords(c.store, ref.TrialKey)
+	sw, t, err := files.ReadRecords(c.store, ref.TrialKey)
 	if err != nil {
 		return text, nil, err
 	}

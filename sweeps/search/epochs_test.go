@@ -17,17 +17,17 @@ func epochCurve(stepsPerEpoch, interval int64, offset float64) (curve []sweeps.P
 }
 
 func TestTrialsAreComparedByEpoch(t *testing.T) {
-	type training struct{ stepsPerEpoch, interval int64 }
+	type schedule struct{ stepsPerEpoch, interval int64 }
 	restartingSteps := func(curve []sweeps.Point, stepsPerEpoch int64) []sweeps.Point {
 		for i := range curve {
 			curve[i].Step = (curve[i].Step-1)%stepsPerEpoch + 1
 		}
 		return curve
 	}
-	trainings := []training{{100, 100}, {400, 400}, {400, 100}, {400, 50}, {100, 25}}
+	schedules := []schedule{{100, 100}, {400, 400}, {400, 100}, {400, 50}, {100, 25}}
 	for _, rule := range append([]Rule{Hyperband{ASHA: true, MinIter: 1, Eta: 3, Strict: true}, Median{MinIter: 1, MinTrials: 1}}, guardedASHA) {
-		for _, first := range trainings {
-			for _, later := range trainings {
+		for _, first := range schedules {
+			for _, later := range schedules {
 				// Within a trial's first epoch, nothing shows that its epochs are longer. Only a guard waits long enough.
 				if rule != Rule(guardedASHA) && later.stepsPerEpoch > first.stepsPerEpoch && later.interval < later.stepsPerEpoch {
 					continue
