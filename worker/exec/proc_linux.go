@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -21,6 +22,8 @@ type procStat struct {
 	parent int
 	group  int
 	start  string // the clock tick since the boot
+	// hasEnvironment is false for kernel threads, and for processes that are exiting or have no variables.
+	hasEnvironment bool
 }
 
 func readStat(pid int) (procStat, bool) {
@@ -40,7 +43,13 @@ func readStat(pid int) (procStat, bool) {
 		return procStat{}, false
 	}
 	state := fields[0][0]
-	return procStat{zombie: state == 'Z' || state == 'X', parent: parent, group: group, start: string(fields[19])}, true
+	st := procStat{zombie: state == 'Z' || state == 'X', parent: parent, group: group, start: string(fields[19])}
+	const memorySize, codeStart, envStart, envEnd = 20, 23, 47, 48
+	if len(fields) > envEnd {
+		isLoadingProgram := state != 'S' && string(fields[memorySize]) != "0" && string(fields[codeStart]) == "0"
+		st.hasEnvironment = isLoadingProgram || !bytes.Equal(fields[envStart], fields[envEnd])
+	}
+	return st, true
 }
 
 // birth identifies a process beyond its number: the machine's boot and the clock tick at
@@ -116,9 +125,10 @@ func killDescendants(attemptDir string) bool {
 // directory, which is absolute.
 func descendants(attemptDir string) (list []int) {
 	want := []byte("\x00" + protocol.EnvReport + "=" + ReportFile(attemptDir) + "\x00")
+	buffer := make([]byte, 2<<20) // the kernel's default limit for an environment
 	for _, pid := range pids() {
-		env, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "environ"))
-		if err != nil || !bytes.Contains(append([]byte{0}, env...), want) {
+		n := readEnvironment(pid, buffer[1:]) // a zero precedes the first variable, like all others
+		if !bytes.Contains(buffer[:1+n], want) {
 			continue
 		}
 		if st, ok := readStat(pid); ok && !st.zombie {
@@ -126,6 +136,27 @@ func descendants(attemptDir string) (list []int) {
 		}
 	}
 	return list
+}
+
+// readEnvironment reads a process's environment into buffer, and returns its length. During an exec, the kernel shows an empty
+// environment, so it waits for the new program. It reads only once from each open file, because an exec also ends the file early.
+func readEnvironment(pid int, buffer []byte) int {
+	for range 1000 {
+		f, err := os.Open(fmt.Sprintf("/proc/%d/environ", pid))
+		if err != nil {
+			break
+		}
+		n, _ := f.Read(buffer) // n is 0 after an error
+		_ = f.Close()          // opened for reading
+		if n > 0 {
+			return n
+		}
+		if st, _ := readStat(pid); !st.hasEnvironment {
+			break
+		}
+		time.Sleep(time.Millisecond)
+	}
+	return 0
 }
 
 // pids are the numbers of all processes but this one.
