@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"swath/internal/lazyregexp"
 	"swath/results/tabular"
@@ -36,11 +37,11 @@ type Failure struct {
 // FailureKey is equal for trials that have the same error.
 func FailureKey(r *Row) string { return string(r.Class) + ErrorKind(r.Error) }
 
-// Failures groups the failed trials by their error, the most frequent first.
-func Failures(rows []Row) (list []*Failure) {
+// Failures groups the failed trials by their error, the most frequent first. It omits those that ended before since.
+func Failures(rows []Row, since time.Time) (list []*Failure) {
 	byKind := map[string]*Failure{}
 	for i := range rows {
-		if r := &rows[i]; r.State == sweeps.TrialFailed {
+		if r := &rows[i]; r.State == sweeps.TrialFailed && !r.Ended.Before(since) {
 			kind := FailureKey(r)
 			f := byKind[kind]
 			if f == nil {
@@ -75,10 +76,10 @@ func FailureLines(list []*Failure, severalWorkers bool) (lines []string) {
 	return lines
 }
 
-// WriteFailures lists the errors of failed trials, each kind once, the most frequent first. If logs is not nil, it returns the command that
+// WriteFailures lists the errors of [Failures], each kind once, the most frequent first. If logs is not nil, it returns the command that
 // prints a trial's output.
-func WriteFailures(b *bytes.Buffer, rows []Row, logs func(trial int64) string) {
-	list := Failures(rows)
+func WriteFailures(b *bytes.Buffer, rows []Row, since time.Time, logs func(trial int64) string) {
+	list := Failures(rows, since)
 	if len(list) == 0 {
 		return
 	}

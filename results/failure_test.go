@@ -3,6 +3,7 @@ package results
 import (
 	"bytes"
 	"testing"
+	"time"
 
 	"swath/sweeps"
 )
@@ -30,7 +31,7 @@ func TestOneErrorIsListedOnce(t *testing.T) {
 		rows = append(rows, Row{Index: int64(i), State: sweeps.TrialFailed, Error: message})
 	}
 	var b bytes.Buffer
-	WriteFailures(&b, rows, nil)
+	WriteFailures(&b, rows, time.Time{}, nil)
 	if want := "\nfailed:\n  trial 1 and 2 more: bad byte at 17\n  trial 0: no GPU\n"; b.String() != want {
 		t.Errorf("got %q, want %q", &b, want)
 	}
@@ -42,7 +43,7 @@ func TestAnErrorOfOneWorkerNamesIt(t *testing.T) {
 		rows = append(rows, Row{Index: int64(i), State: sweeps.TrialFailed, Worker: c[0], Error: c[1]})
 	}
 	var b bytes.Buffer
-	WriteFailures(&b, rows, nil)
+	WriteFailures(&b, rows, time.Time{}, nil)
 	if want := "\nfailed:\n  trial 0 and 1 more, all on worker a: no data\n  trial 2 and 1 more: bad lr\n"; b.String() != want {
 		t.Errorf("got %q, want %q", &b, want)
 	}

@@ -28,7 +28,7 @@ func FailureLines(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) 
 	rows := matching(ctx, cl, st.ID, `state == "failed"`, time.Time{})
 	q := wire.Question{Sweeps: []string{string(st.ID)}, Where: `worker != ""`, GroupBy: "worker", Agg: "count()"}
 	workers, _, err := cl.QueryGroups(ctx, q)
-	lines := results.FailureLines(results.Failures(rows), err == nil && len(workers.Groups) > 1)
+	lines := results.FailureLines(results.Failures(rows, time.Time{}), err == nil && len(workers.Groups) > 1)
 	if len(rows) == mostFailed && st.Counts.Failed > mostFailed {
 		lines = append(lines, fmt.Sprintf("(of the first %s failed trials)", console.Thousands(mostFailed)))
 	}
@@ -52,6 +52,7 @@ func matching(ctx context.Context, cl *home.Client, id sweeps.SweepID, where str
 type errorLog struct {
 	query func(where string) []results.Row // nil until the view is connected
 	shown map[string]bool                  // by results.FailureKey
+	since time.Time                        // earlier errors are not shown
 	// The counts at the last query. Progress messages lack the trials that wait for a retry, or that failed before the command began.
 	failed, retrying int64
 	queried          time.Time
@@ -79,6 +80,9 @@ func (l *errorLog) news(p *sweeps.Progress, at time.Time) (lines []string) {
 	}
 	for i := range rows {
 		r := &rows[i]
+		if r.Ended.Before(l.since) {
+			continue
+		}
 		if key := results.FailureKey(r); !l.shown[key] && len(l.shown) < mostErrors {
 			l.shown[key] = true
 			line := fmt.Sprintf("trial %d failed", r.Index)

@@ -36,4 +36,12 @@ func TestEachErrorIsShownWhenItFirstHappens(t *testing.T) {
 	expect()
 	p.Counts.Retrying, stored = 1, append(stored, results.Row{Index: 3, State: sweeps.TrialPending, Error: "no GPU"})
 	expect("trial 3 failed, and will be retried: no GPU")
+
+	log.since = at
+	p.Counts.Failed += 2
+	stored = []results.Row{
+		{Index: 4, State: sweeps.TrialFailed, Error: "too wide", Ended: at.Add(-time.Hour)},
+		{Index: 5, State: sweeps.TrialFailed, Error: "too wide", Ended: at},
+	}
+	expect("trial 5 failed: too wide")
 }

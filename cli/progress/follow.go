@@ -97,6 +97,7 @@ func (a *Follower) readEnding(ctx context.Context, cl *home.Client, last *sweeps
 	end := &ending{
 		Progress: last, data: results.NewDataset(results.Source{Name: last.Name, File: f.Spec, Batches: batches}, console.Now()),
 		summary: a.query.Conclude(ctx, cl, &last.SweepStatus, ""), noValue: LacksObjective(ctx, cl, &last.SweepStatus, f.Spec),
+		began: a.Began,
 	}
 	end.rows, err = end.data.Rows()
 	return end, err

@@ -30,6 +30,7 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	file := r.f.Spec
 	width, onTerminal := console.TerminalWidth(r.a.Stdout)
 	opt := analysis.ReportOptions{MaxWidth: cmp.Or(width, pipeWidth), Answer: end.summary, MayBe: end.MayBe, Derived: file.IsDerived(file.Objective.Name)}
+	opt.ErrorsSince = r.errors.since
 	opt.Logs = func(trial int64) string {
 		return r.a.WithConnFlags(fmt.Sprintf("`swath logs %s`", command.Quoted(fmt.Sprintf("%s/%d", end.Name, trial))))
 	}
@@ -176,7 +177,10 @@ func (e *ending) nextStep(file *spec.Spec) string {
 		return r.State == sweeps.TrialFailed && !refused
 	})
 	preempted := slices.ContainsFunc(e.rows, func(r results.Row) bool { return r.State == sweeps.TrialFailed && r.Class == sweeps.ClassPreempted })
-	switch check := e.check(file); {
+	check := e.check(file)
+	mostSucceeded := 2*e.Counts.Finished > int64(len(e.rows))
+	checkComesFirst := check != nil && mostSucceeded && len(results.Failures(e.rows, e.began)) == 0
+	switch {
 	case file.OutOfTime(e.Sweep):
 		return "to continue the sweep, raise `time_limit` or --time-limit"
 	case runs && e.State == sweeps.SweepPaused:
@@ -185,7 +189,7 @@ func (e *ending) nextStep(file *spec.Spec) string {
 		return "after fixing the script or the sweep file, run the file again" // unlike a rerun, that uses the edits
 	case runs && e.fix() != "":
 		return e.fix()
-	case runs && failed && !e.allReplaced(file):
+	case runs && failed && !checkComesFirst && !e.allReplaced(file):
 		return fmt.Sprintf("after fixing the cause, run `swath rerun %s --failed`", name)
 	case len(e.rows) == 0:
 		return ""

@@ -39,11 +39,15 @@ type ending struct {
 	data    *results.Dataset
 	rows    []results.Row
 	summary *analysis.Conclusion // nil if there are too many trials
+	began   time.Time            // when the command started
 	noValue bool                 // see LacksObjective
 }
 
 func (a *Follower) newView(f *sweepfile.File, opt Options, times TrialTimes) view {
 	r := reporter{a: a, f: f, pace: times}
+	if a.Command != "run" && a.Command != "watch" { // these report on the whole sweep, and the others add to it
+		r.errors.since = a.Began
+	}
 	if opt.AsJSON {
 		return &jsonView{reporter: r, page: opt.Page, printedAttempt: map[int64]int{}}
 	}

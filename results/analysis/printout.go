@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"swath/internal/plural"
 	"swath/results"
@@ -28,6 +29,8 @@ type ReportOptions struct {
 	Output []Line
 	// Took is the sweep's formatted duration; empty to omit it.
 	Took string
+	// ErrorsSince omits the errors of trials that failed earlier. They are still counted.
+	ErrorsSince time.Time
 	// Logs returns the command that prints a trial's output; it may be nil.
 	Logs func(trial int64) string
 	// Compare is the command that prints the whole table of parts; it may be empty.
@@ -63,7 +66,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		return err
 	}
 	hasParameters := !tabular.IsAbridged(b.String())
-	results.WriteFailures(&b, rows, opt.Logs)
+	results.WriteFailures(&b, rows, opt.ErrorsSince, opt.Logs)
 	if over := summary.Limited(); over != "" {
 		fmt.Fprintf(&b, "\n%s\n", tabular.Clean(over))
 	}
