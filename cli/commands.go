@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -44,8 +45,10 @@ func (a *invocation) addCommands(root *cobra.Command) {
 		for _, name := range g.commands {
 			cmd := commands[name]
 			cmd.GroupID, cmd.Aliases = g.title, append(cmd.Aliases, commandAliases[name]...)
+			if acceptsSweepFile(cmd) {
+				cmd.Long = cmp.Or(cmd.Long, cmd.Short+".") + "\n\nSWEEP may be the path of a sweep file."
+			}
 			a.defaultSweepArg(cmd)
-			a.sweepFileArgs(cmd)
 			root.AddCommand(cmd)
 		}
 		root.SetHelpCommandGroupID(g.title)

@@ -1,13 +1,11 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -26,7 +24,7 @@ func (a *invocation) defaultSweepArg(command *cobra.Command) {
 	if !slices.Contains(readers, command.Name()) {
 		return
 	}
-	command.Long = cmp.Or(command.Long, command.Short+".") + "\n\nSWEEP may be the path of a sweep file. It defaults to the latest sweep of the current directory, on this machine or on the coordinator of the last login."
+	command.Long += " It defaults to the latest sweep of the current directory, on this machine or on the coordinator of the last login."
 	check, run := command.Args, command.RunE
 	command.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
@@ -42,32 +40,34 @@ func (a *invocation) defaultSweepArg(command *cobra.Command) {
 			}
 			args = []string{name}
 		}
-		if len(args) > 0 {
-			var err error
-			if args[0], err = a.sweepOfFile(cmd.Context(), args[0]); err != nil {
-				return err
-			}
-		}
 		return run(cmd, args)
 	}
 }
 
-// subjectIn returns the sweep or trial that a command line names first; empty if it names none.
-func subjectIn(cmd *cobra.Command, args []string) string {
-	_, usage, _ := strings.Cut(cmd.Use, " ")
-	if word := argumentWords.FindString(usage); len(args) > 0 && (word == "SWEEP" || word == "TRIAL") {
-		return args[0]
-	}
-	return ""
+// namesSubject reports whether a command's first argument is a sweep or a trial.
+func namesSubject(cmd *cobra.Command) bool {
+	word := argumentWords.FindString(cmd.Use)
+	return word == "SWEEP" || word == "TRIAL"
 }
 
-// lastHere returns the name of the last sweep that was run in this directory, and prints it. After a login, the sweep may be at that
-// coordinator. From then on, the command asks only the place that has the sweep.
+// lastHere returns the name of the last sweep that was run in this directory.
 func (a *invocation) lastHere(ctx context.Context) (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", err
 	}
+	return a.findLatest(ctx, "this directory", func(sw *sweeps.Sweep, user string) bool {
+		isOwn := user == "" || sw.By == "" || sw.By == user // others may have a directory of the same name on their machines
+		return isOwn && ranIn(sw, dir)
+	})
+}
+
+// sweepFilter selects sweeps. user is the caller's name at the coordinator of the last login, and is otherwise empty.
+type sweepFilter func(sw *sweeps.Sweep, user string) bool
+
+// findLatest returns the name of the latest matching sweep, and prints it with its origin, which is a directory or a file. After a login,
+// the sweep may be at that coordinator. From then on, the command asks only the place that has the sweep.
+func (a *invocation) findLatest(ctx context.Context, origin string, matches sweepFilter) (string, error) {
 	first, overSSH := a.Config.Route, a.Config.SSHLogin() != "" && a.Config.Coordinator == ""
 	if overSSH && home.Exists(a.Config.Home) {
 		first = first.Only(false)
@@ -81,7 +81,7 @@ func (a *invocation) lastHere(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	last, login, place := lastOf(all, dir, ""), a.Config.Login(), ""
+	last, login, place := lastOf(all, matches, ""), a.Config.Login(), ""
 	atLogin := login != "" && cl.Addr == login
 	if !atLogin {
 		var lab *home.Client
@@ -104,7 +104,7 @@ func (a *invocation) lastHere(ctx context.Context) (string, error) {
 			if last != nil && cl.Offline && slices.ContainsFunc(there, func(sw *sweeps.SweepStatus) bool { return sw.ID == last.ID }) {
 				atLogin, place = true, ", at the coordinator "+login // it was restored there, so the home has an old copy
 			}
-			if sw := lastOf(there, dir, lab.User()); sw != nil && (last == nil || sw.Created.After(last.Created)) {
+			if sw := lastOf(there, matches, lab.User()); sw != nil && (last == nil || sw.Created.After(last.Created)) {
 				last, atLogin, place = sw, true, ", at the coordinator "+login
 			}
 			all = append(all, there...)
@@ -119,7 +119,7 @@ func (a *invocation) lastHere(ctx context.Context) (string, error) {
 		case place != "":
 			a.ConnFlags = " --home " + command.Quoted(a.Config.Home)
 		}
-		a.Note("%s, the latest sweep of this directory%s:", last.Name, place)
+		a.Note("%s, the latest sweep of %s%s:", last.Name, origin, place)
 		return last.Name, nil
 	}
 	if len(all) == 0 && !cl.Offline { // swath run cannot use a home that has a coordinator
@@ -128,14 +128,13 @@ func (a *invocation) lastHere(ctx context.Context) (string, error) {
 	if len(all) == 0 {
 		return "", fmt.Errorf("%w: there are no sweeps yet\nhint: start one with `swath run FILE`", sweeps.ErrNotFound)
 	}
-	return "", fmt.Errorf("%w: no sweep was run in %s; the latest one is %s, from %s\nhint: `swath ls` lists the sweeps", sweeps.ErrNotFound, dir, all[0].Name, all[0].WorkDir)
+	return "", fmt.Errorf("%w: no sweep was started from %s; the latest one is %s, from %s\nhint: `swath ls` lists the sweeps", sweeps.ErrNotFound, origin, all[0].Name, all[0].WorkDir)
 }
 
-// lastOf returns the last sweep of a directory; nil if there is none. If by is not empty, only that user's sweeps count: others may have a
-// directory of the same name on their machines.
-func lastOf(all []*sweeps.SweepStatus, dir, by string) *sweeps.SweepStatus {
+// lastOf returns the latest matching sweep; nil if there is none.
+func lastOf(all []*sweeps.SweepStatus, matches sweepFilter, user string) *sweeps.SweepStatus {
 	for _, sw := range all { // the latest first
-		if (by == "" || sw.By == "" || sw.By == by) && ranIn(sw.Sweep, dir) {
+		if matches(sw.Sweep, user) {
 			return sw
 		}
 	}

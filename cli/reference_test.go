@@ -124,6 +124,7 @@ func (p *page) commands() {
 	root := fullRoot()
 	p.add("`swath COMMAND --help` prints the same text as this page. See also [Configuration](configuration.md) and [Exit codes](exit-codes.md).")
 	p.add("- Specify a trial by its ID or as `SWEEP/INDEX`.\n" +
+		"- The path of a sweep file means its latest sweep, as in `sweep.yaml`, `sweep.yaml/3` and `sweep.yaml/best`. Only `rm` needs the name.\n" +
 		"- The sweep name is optional for read-only commands such as `results`, `status` and `plot`. They default to the latest sweep of the\n" +
 		"  current directory, on this machine or on the coordinator of the last `swath login`, and print its name.\n" +
 		"- `ls`, `pause`, `resume`, `cancel` and `rm` accept several names, and patterns such as `'vit-*'`.\n" +

@@ -16,9 +16,6 @@ import (
 // the file still means the old sweep.
 func (a *invocation) successorNote(subject string, args []string) func(context.Context, *home.Client) {
 	name, _, _ := strings.Cut(subject, "/")
-	if name == "" {
-		return nil
-	}
 	var once sync.Once
 	return func(ctx context.Context, cl *home.Client) {
 		once.Do(func() {

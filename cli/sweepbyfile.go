@@ -1,67 +1,72 @@
 package cli
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
-	"swath/cli/home"
+	"swath/cli/app"
 	"swath/cli/sweepfile"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
-// sweepFileArgs lets the commands that read any number of sweeps accept sweep files in place of names.
-func (a *invocation) sweepFileArgs(cmd *cobra.Command) {
-	if !slices.Contains([]string{"report", "compare", "ui"}, cmd.Name()) {
-		return
-	}
-	cmd.Long += "\n\nSWEEP may be the path of a sweep file."
-	run := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		for i := range args {
-			if args[i], err = a.sweepOfFile(cmd.Context(), args[i]); err != nil {
-				return err
-			}
-		}
-		return run(cmd, args)
-	}
+// acceptsSweepFile reports whether a command takes the path of a sweep file in place of a name. rm needs the name, because repeating
+// it with a path would delete another sweep.
+func acceptsSweepFile(cmd *cobra.Command) bool {
+	return namesSubject(cmd) && cmd.Name() != "rm"
 }
 
-// sweepOfFile returns the name of the latest sweep that was started from a sweep file. It returns any other argument unchanged.
-func (a *invocation) sweepOfFile(ctx context.Context, arg string) (string, error) {
-	if !slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(arg))) || !sweepfile.IsFile(arg) {
-		return arg, nil
-	}
-	cl, err := a.Config.Connect(ctx, home.ToRead)
-	if err != nil {
-		return "", err
-	}
-	defer cl.Close()
-	all, err := cl.Sweeps(ctx)
-	if err != nil || slices.ContainsFunc(all, func(sw *sweeps.SweepStatus) bool { return sw.Name == arg }) {
-		return arg, err
-	}
-	for _, sw := range all { // newest first
-		if startedFrom(sw.Sweep, arg) {
-			a.Note("%s, the latest sweep of %s:", sw.Name, arg)
-			if cl.OverSSH() {
-				a.Config.Subject = sw.Name // so that the user learns of a local sweep with that name
-			}
-			return sw.Name, nil
+// resolveSweepFiles replaces the paths of sweep files with the names of their sweeps, in the arguments and flags that name sweeps or
+// trials. The placeholders in the command's help say which those are.
+func (a *invocation) resolveSweepFiles(cmd *cobra.Command, args []string) (err error) {
+	for i, arg := range args {
+		isTag := cmd.Name() == "tag" && !strings.Contains(arg, "/")
+		continuesList := strings.Contains(cmd.Use, "...") && !isTag
+		if acceptsSweepFile(cmd) && (i == 0 || continuesList) {
+			err = cmp.Or(err, a.replacePaths(cmd.Context(), args[i:i+1]))
 		}
 	}
-	if cl.OverSSH() && a.Config.Coordinator == "" && home.Exists(a.Config.Home) {
-		a.Note("using the home %s on this machine, because %s has no sweep of %s", a.Config.Home, cl.Addr, arg)
-		a.Config.Route = a.Config.Only(false)
-		return a.sweepOfFile(ctx, arg)
+	cmd.Flags().Visit(func(flag *pflag.Flag) {
+		placeholder, _ := pflag.UnquoteUsage(flag)
+		if strings.EqualFold(placeholder, "trial") || placeholder == "sweeps" {
+			names := app.SplitList(flag.Value.String())
+			err = cmp.Or(err, a.replacePaths(cmd.Context(), names), flag.Value.Set(strings.Join(names, ",")))
+		}
+	})
+	return err
+}
+
+// replacePaths rewrites FILE and FILE/TRIAL with the name of the latest sweep that was started from the file.
+func (a *invocation) replacePaths(ctx context.Context, names []string) error {
+	for i, name := range names {
+		file := sweepFileIn(name)
+		if file == "" {
+			continue
+		}
+		last, err := a.findLatest(ctx, file, func(sw *sweeps.Sweep, _ string) bool { return sw.Name == file || startedFrom(sw, file) })
+		if err != nil {
+			return err
+		}
+		names[i] = last + name[len(file):]
 	}
-	return "", fmt.Errorf("%w: no sweep was started from %s\nhint: start one with `swath run %s`", sweeps.ErrNotFound, arg, command.Quoted(arg))
+	return nil
+}
+
+// sweepFileIn returns the path of the sweep file with which the name of a sweep or trial begins; empty if there is none.
+func sweepFileIn(name string) string {
+	for end := len(name); end > 0; end = strings.LastIndex(name[:end], "/") {
+		file := name[:end]
+		if slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(file))) && sweepfile.IsFile(file) {
+			return file
+		}
+	}
+	return ""
 }
 
 // startedFrom reports whether a sweep's file is the one at path.
