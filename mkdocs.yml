@@ -56,6 +56,7 @@ nav:
       - guides/evaluation.md
       - guides/refine.md
       - guides/best-model.md
+      - guides/final-model.md
       - guides/config-files.md
       - guides/output-paths.md
       - guides/change-code.md

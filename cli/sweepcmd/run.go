@@ -19,6 +19,7 @@ import (
 type runOptions struct {
 	file    sweepfile.Options
 	reuse   sweepfile.ReuseOptions
+	from    string
 	strict  bool
 	hasSet  bool // --set was given
 	noCheck bool
@@ -40,6 +41,9 @@ higher --run-cap or --time-limit. If all trials have finished, or the search spa
 changed, this starts a new sweep under the next free name. While a sweep runs, swath status, results
 and logs work in other terminals.
 
+With --from, train the configuration of one trial again, from the beginning, as for a final model on
+all data. The run is a sweep of its own, named NAME-final, which has no objective and keeps its model.
+
 Runs that use the same swath home directory share their slots. If the first run ends, another one
 takes over.
 
@@ -49,12 +53,16 @@ login over SSH, where --home selects this machine.`,
 		Example: `  swath run sweep.yaml
   swath run train.py                                     propose a sweep for a script
   swath run sweep.yaml --set epochs=5
+  swath run sweep.yaml --from sweep.yaml/best --set full=true
   swath run @quickstart                                  run a built-in sweep
   swath run @vit-patch-size --data ~/datasets --slots 1`,
 		Args: sweepfile.OneFileArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("coordinator") {
 				return errors.New("run starts its own coordinator, so it does not take --coordinator\nhint: omit the flag, or use `swath submit FILE`")
+			}
+			if cmd.Flags().Changed("from") && opt.from == "" { // an unset shell variable must not start a search
+				return errors.New("--from needs a trial, such as SWEEP/best")
 			}
 			if opt.locate {
 				where, err := a.local.Locate(cmd.Context())
@@ -71,6 +79,7 @@ login over SSH, where --home selects this machine.`,
 	a.local.AddFlags(cmd.Flags())
 	a.local.AddListenFlag(cmd.Flags())
 	cmd.Flags().String("name", "", "name of the sweep (default from the file)")
+	cmd.Flags().StringVar(&opt.from, "from", "", "train only the configuration of this `trial`, instead of searching")
 	opt.reuse.AddFlags(cmd.Flags())
 	opt.file.AddFlags(cmd.Flags())
 	cmd.Flags().Lookup("strict").Usage += ", and exit with code 1 if the objective never gets a value"
@@ -87,7 +96,13 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 		return err
 	}
 	a.Yes = true // whoever can write to the home may resume its sweeps
-	f, err := a.files.Load(file, opt.file)
+	var f *sweepfile.File
+	if opt.from == "" {
+		f, err = a.files.Load(file, opt.file)
+	} else {
+		f, err = a.files.LoadFinalModel(ctx, file, opt.from, opt.file)
+		reuse = new(false)
+	}
 	if err != nil {
 		return err
 	}

@@ -58,6 +58,9 @@ type Options struct {
 	strict  bool
 	call    string
 	muted   []string // kinds of warnings
+
+	from *sweeps.Trial // its configuration replaces the file's search
+	seed *Seed         // the destination of that trial's seed
 }
 
 // AddFlags adds the options to a command's flags.
@@ -107,6 +110,13 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	source, warnings, err := spec.Expand(source, file, includeResolver(file).list, includeResolver(file).read)
 	if err != nil {
 		return nil, err
+	}
+	if opt.from != nil {
+		if source, err = spec.FinalModelFile(source, file, opt.from.Params); err != nil {
+			return nil, err
+		}
+		opt.call = file + " --from"
+		a.LastFile = app.SweepSource{Call: opt.call} // the user's line numbers no longer apply
 	}
 	if !proposed { // a proposed file has them
 		if source, err = withValues(source, file, opt.set); err != nil {
@@ -175,6 +185,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	if !bytes.Equal(source, written) && s.Objective.Goal == sweeps.Maximize {
 		f.withoutGoal = written
 	}
+	f.seed = opt.seed
 	f.chooseWorkDir()
 	if err := f.checkView(); err != nil {
 		return nil, err

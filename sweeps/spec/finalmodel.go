@@ -1,0 +1,103 @@
+package spec
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"go.yaml.in/yaml/v3"
+
+	"swath/sweeps"
+)
+
+// trainingKeys are the keys that say how a trial runs and what it records. All others choose, stop or rank the trials of a search.
+var trainingKeys = []string{
+	"trainer", "program", "command", "code", "setup", "data", "settings", "outputs", "resume", "env", "resources", "requires", "metrics",
+	"train_time", "timeout", "silence_timeout", "grace", "retries", "retry_on", "retry_delay", "priority", "notify", "define_by_run",
+}
+
+// FinalModelFile returns a sweep file that trains one configuration once, in the way that the file of a search trains its trials.
+// It has no objective, because a run on all data has no validation score, and it keeps the model of every trial.
+func FinalModelFile(search []byte, file string, params sweeps.Params) ([]byte, error) {
+	s, err := Parse(search, file)
+	if err != nil {
+		return nil, err
+	}
+	values := topLevel(search)
+	if values["metrics"] == nil {
+		values["metrics"] = nodeOf("all")
+	}
+	for _, metric := range values["metrics"].Content {
+		if goal := entryOf(metric, "goal"); goal != nil {
+			*goal = *nodeOf("null")
+		}
+	}
+	source := fmt.Appendf(nil, "name: %q\nmethod: grid\ncheckpoints: {keep_last: %d}\nparameters: %s\n",
+		s.Name+"-final", max(s.Retention.Last, 1), onLine(s.fixedParameters(params)))
+	for _, key := range trainingKeys {
+		if value := values[key]; value != nil {
+			source = fmt.Appendf(source, "%s: %s\n", key, onLine(inFlow(value)))
+		}
+	}
+	return source, nil
+}
+
+// fixedParameters returns a search space whose only configuration has a trial's parameters, and the file's other constants.
+func (s *Spec) fixedParameters(params sweeps.Params) *yaml.Node {
+	params = s.withoutOutputPaths(params)
+	computed, _ := s.vary(params, nil) // after an error, every expression is replaced by the trial's value
+	space := inFlow(nil)
+	for _, p := range s.Space.params {
+		value, inTrial := params.Get(p.name())
+		result, _ := computed.Get(p.name())
+		isExpression := p.dist == Derived && p.row == nil
+		switch {
+		case inTrial && isExpression && same(value, result): // it must follow the values of --set
+			setParameter(space, p.path, map[string]any{"expr": p.expr.source})
+		case inTrial:
+			setParameter(space, p.path, map[string]any{"value": value})
+		case p.dist == Constant && p.when == nil:
+			setParameter(space, p.path, map[string]any{"value": p.values[0]})
+		case p.couples == nil: // the command or the resources may still mention it
+			setParameter(space, p.path, map[string]any{"value": int64(0), "when": "false"})
+		}
+	}
+	s.addConstants(space, nil, params.Without(s.Space.names()...))
+	return space
+}
+
+// addConstants adds values that the file lacks, such as the seed of repeat, to the group at path.
+func (s *Spec) addConstants(space *yaml.Node, path []string, values map[string]any) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		p := param{path: append(path, name)}
+		if members, isGroup := values[name].(map[string]any); isGroup && !s.Space.lacks(p.name()) {
+			s.addConstants(space, p.path, members)
+		} else {
+			setParameter(space, p.path, map[string]any{"value": values[name]})
+		}
+	}
+}
+
+// setParameter defines the parameter at path, and creates its groups.
+func setParameter(space *yaml.Node, path []string, definition map[string]any) {
+	for _, group := range path[:len(path)-1] {
+		if entryOf(space, group) == nil {
+			setEntry(space, group, nodeOf("{parameters: {}}"))
+		}
+		space = entryOf(entryOf(space, group), "parameters")
+	}
+	node := nodeOf(string(sweeps.Params(definition).JSON()))
+	tagNumericStrings(node)
+	setEntry(space, path[len(path)-1], node)
+}
+
+// tagNumericStrings keeps strings such as "1e-5", which a sweep file reads as numbers even in quotes.
+func tagNumericStrings(n *yaml.Node) {
+	if _, err := strconv.ParseFloat(n.Value, 64); err == nil && n.Tag == "!!str" {
+		n.Style |= yaml.TaggedStyle
+	}
+	for _, inner := range n.Content {
+		tagNumericStrings(inner)
+	}
+}
