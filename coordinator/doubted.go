@@ -1,34 +1,60 @@
 package coordinator
 
-import "swath/sweeps"
+import (
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
 
 // A warning stays with the sweep that ran a trial, and its remedy is to run the trial again. So a result that a warning casts doubt on
 // is not reused. The warnings about the objective and derived metrics are the exception: the new sweep computes its own.
 
-// sourceSweeps has the sweeps that one lookup of results has read; nil for those that cannot be read.
-type sourceSweeps map[sweeps.SweepID]*sweeps.Sweep
+// sourceSweep is a sweep that has results to reuse, with its file.
+type sourceSweep struct {
+	*sweeps.Sweep
+	file *spec.Spec
+}
 
-// sweepThatRan returns the sweep in which a trial ran, or the trial whose result it reuses; nil if it cannot be read.
-func (c *Coordinator) sweepThatRan(read sourceSweeps, t *sweeps.Trial) *sweeps.Sweep {
-	id := t.Latest().Sweep
-	if _, has := read[id]; !has {
+// sourceSweeps has the sweeps that one lookup of results has read.
+type sourceSweeps map[sweeps.SweepID]*sourceSweep
+
+// readSource returns a sweep; nil if it was removed, or it or its file cannot be read.
+func (c *Coordinator) readSource(sources sourceSweeps, id sweeps.SweepID) *sourceSweep {
+	if sources[id] == nil {
 		sw, err := c.store.Sweep(string(id))
 		if err != nil {
-			sw = nil
+			return nil
 		}
-		read[id] = sw
+		l, err := c.specs.get(sw)
+		if err != nil {
+			return nil
+		}
+		sources[id] = &sourceSweep{sw, l.spec}
 	}
-	return read[id]
+	return sources[id]
 }
 
-// isDoubted reports whether a warning affects the result of a trial.
-func (c *Coordinator) isDoubted(read sourceSweeps, t *sweeps.Trial) bool {
-	sw := c.sweepThatRan(read, t)
-	return sw == nil || sw.Warnings.Doubt(t.Latest().Index) || c.mayDifferFromPlainRun(t)
+// isDoubted reports whether a sweep of the file must not take a trial's result, because of a warning or a fault of an older release.
+func (c *Coordinator) isDoubted(sources sourceSweeps, file *spec.Spec, t *sweeps.Trial) bool {
+	owner, ran := c.readSource(sources, t.Sweep), c.readSource(sources, t.Latest().Sweep) // they differ if the trial is itself reused
+	if owner == nil || ran == nil {
+		return true
+	}
+	// Only a file that names its sources can get mixed versions. Any other selects its own version.
+	isMixed := len(file.ReuseFrom) > 0 && c.mixesVersions(ran.Sweep)
+	return isMixed || ran.Warnings.Doubt(t.Latest().Index) || isUnstated(owner.Sweep, owner.file, t) || hasOlderRules(ran.file, file)
 }
 
-// ranEditedCode reports whether a trial ran other code than was submitted, in a sweep whose trials differ in their code.
-func (c *Coordinator) ranEditedCode(read sourceSweeps, t *sweeps.Trial) bool {
-	sw := c.sweepThatRan(read, t)
-	return sw != nil && len(sw.Codes) > 1 && !sweeps.SameCode(t.Code(), sw.Code.Version)
+// hasOlderRules reports whether a source read its output or edited its configs by a rule that is corrected for the file. The source's own
+// warnings do not tell, because they are only about its winner.
+func hasOlderRules(source, file *spec.Spec) bool {
+	hasOldReading := file.ReadsFinalValues() && !source.ReadsFinalValues()
+	hasWrongConfig := file.Config == sweeps.ConfigNamedOnly && source.Config == sweeps.ConfigDefault
+	hasWrongKeys := file.Config == sweeps.ConfigExactOnly && !source.Config.IsExact()
+	return source.Trainer == "" && (hasOldReading || hasWrongConfig || hasWrongKeys) // an import is a trainer too
+}
+
+// mixesVersions reports whether the results of a sweep come from several versions of the code or the data.
+func (c *Coordinator) mixesVersions(source *sweeps.Sweep) bool {
+	warnings := c.recordedWarnings(source)
+	return warnings.Has(sweeps.WarnDataChanged) || (len(source.Codes) > 1 && warnings.Has(sweeps.WarnCodeChanged))
 }
