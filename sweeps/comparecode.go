@@ -190,16 +190,26 @@ func (h *fileHistory) original(digest string) string {
 }
 
 // writtenByTrials returns the files that were written during every completed attempt. One edit hits all attempts that run at that time, so
-// there must have been several writes, and more for a type that users edit more often than programs do.
+// there must have been several writes, and more for a type that users edit more often than programs do. Data has only its times
+// compared, so it is taken to be written by trials until an attempt shows otherwise.
 func (h *fileHistory) writtenByTrials(states []CodeState) (files []string) {
 	attempts, writers, writes := 0, map[string]int{}, map[string]map[FileChange]bool{}
+	grown := map[string]int{} // rewriting a cache shows as a write only to a worker that started after the cache was created
+	hasCompleted := false
 	for _, s := range states {
 		if s.Files == nil || s.Files.InSnapshot || !s.Completed {
+			continue
+		}
+		hasCompleted = true
+		if s.Files.WritesUnknown {
 			continue
 		}
 		attempts++
 		for _, c := range s.Files.Changes {
 			if c.After == "" {
+				if c.Grown != "" {
+					grown[c.Path]++
+				}
 				continue
 			}
 			if writers[c.Path]++; writes[c.Path] == nil {
@@ -208,12 +218,14 @@ func (h *fileHistory) writtenByTrials(states []CodeState) (files []string) {
 			writes[c.Path][c] = true
 		}
 	}
-	for file, n := range writers {
+	for file := range h.varying {
 		needed := 4
 		if h.isData[file] || slices.Contains([]string{".json", ".yaml", ".yml"}, path.Ext(file)) {
 			needed = 2
 		}
-		if n == attempts && len(writes[file]) >= needed || writes[file][FileChange{Path: file, Digest: DigestOutput, After: DigestOutput}] {
+		isOutput := writers[file]+grown[file] == attempts && len(writes[file]) >= needed
+		mayBeOutput := h.isData[file] && hasCompleted && writers[file] == attempts
+		if isOutput || mayBeOutput || writes[file][FileChange{Path: file, Digest: DigestOutput, After: DigestOutput}] {
 			files = append(files, file)
 		}
 	}

@@ -76,3 +76,34 @@ func TestATrialThatOutdatedResultsStoppedIsOutdated(t *testing.T) {
 		}
 	}
 }
+
+func TestDataThatTrialsRewriteIsNoChange(t *testing.T) {
+	sources := &SourceText{Files: []SourceFile{{Path: "data", Digest: "0", Role: FileOfData}}}
+	ran := func(start, after, grown string) CodeState {
+		files := &RunFiles{Changes: []FileChange{{Path: "data", Digest: start, After: after, Grown: grown}}}
+		return CodeState{Use: StateResult, Sources: sources, Completed: true, Files: files}
+	}
+	adopted := func(start string) CodeState {
+		s := ran(start, "", "")
+		s.Files.WritesUnknown = true
+		return s
+	}
+	for name, c := range map[string]struct {
+		oldestFirst []CodeState
+		isChanged   bool
+	}{
+		"the first trial":        {[]CodeState{ran("0", "1", "")}, false},
+		"all at once":            {[]CodeState{ran("0", "1", ""), ran("0", "1", "")}, false},
+		"a crash":                {[]CodeState{ran("0", "1", ""), adopted("1"), ran("2", "3", "")}, false},
+		"only adopted attempts":  {[]CodeState{adopted("0"), adopted("1")}, false},
+		"a new file and a crash": {[]CodeState{ran("0", "", "1"), adopted("0"), ran("2", "3", ""), ran("3", "4", "")}, false},
+		"an edit during a trial": {[]CodeState{ran("0", "1", ""), ran("1", "", "")}, true},
+		"an edit after a crash":  {[]CodeState{adopted("0"), ran("1", "", "")}, true},
+		"an edit beside a cache": {[]CodeState{ran("0", "", "1"), ran("0", "2", "")}, true},
+	} {
+		slices.Reverse(c.oldestFirst)
+		if found := CompareCode(c.oldestFirst).Data; (len(found.Trials) > 0) != c.isChanged {
+			t.Errorf("%s: found %+v", name, found)
+		}
+	}
+}

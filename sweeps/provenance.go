@@ -132,13 +132,11 @@ func (p *Provenance) Edited() *Provenance {
 	return &edited
 }
 
-// WithChanges returns a copy with other differences from the recorded files, or p if they are the same.
+// WithChanges returns a copy with the differences from the recorded files at the attempt's end.
 func (p *Provenance) WithChanges(changes []FileChange) *Provenance {
-	if slices.Equal(p.Files.Changes, changes) {
-		return p
-	}
 	run, files := *p, *p.Files
 	run.Files, files.Changes = &files, changes
+	files.WritesUnknown = false
 	run.Identify()
 	return &run
 }

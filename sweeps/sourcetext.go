@@ -103,6 +103,8 @@ type RunFiles struct {
 	InSnapshot bool   `json:"in_snapshot,omitempty"`
 	// Mismatch says how the worker's checkout differs from the submitted project. It then runs the snapshot, if there is one.
 	Mismatch string `json:"mismatch,omitempty"`
+	// WritesUnknown is set until the worker has compared the files at the attempt's end. A worker that adopts the attempt cannot do that.
+	WritesUnknown bool `json:"writes_unknown,omitempty"`
 }
 
 // FileChange is a file or a path of data that differed when an attempt started, or that was written while it ran.

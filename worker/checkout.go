@@ -47,7 +47,10 @@ func (at *attempt) filesAtStart() (*sweeps.RunFiles, *sweeps.SourceText) {
 	if at.visit == nil {
 		return nil, nil
 	}
-	files := &sweeps.RunFiles{Sources: at.task.Sources.ID, Changes: at.visit.Changes, InSnapshot: at.program.snapshot != "", Mismatch: at.program.mismatch}
+	files := &sweeps.RunFiles{
+		Sources: at.task.Sources.ID, Changes: at.visit.Changes, InSnapshot: at.program.snapshot != "", Mismatch: at.program.mismatch,
+		WritesUnknown: true,
+	}
 	if at.visit.Texts != nil {
 		files.Texts = at.visit.Texts.ID
 	}

@@ -68,7 +68,7 @@ func runFilesToProto(f *sweeps.RunFiles) *pb.RunFiles {
 	changes := Each(f.Changes, func(c sweeps.FileChange) *pb.FileChange {
 		return &pb.FileChange{Path: c.Path, Digest: c.Digest, After: c.After, Grown: c.Grown}
 	})
-	return &pb.RunFiles{Sources: f.Sources, Changes: changes, Texts: f.Texts, InSnapshot: f.InSnapshot, Mismatch: f.Mismatch}
+	return &pb.RunFiles{Sources: f.Sources, Changes: changes, Texts: f.Texts, InSnapshot: f.InSnapshot, Mismatch: f.Mismatch, WritesUnknown: f.WritesUnknown}
 }
 
 func runFilesFromProto(p *pb.RunFiles) *sweeps.RunFiles {
@@ -78,7 +78,7 @@ func runFilesFromProto(p *pb.RunFiles) *sweeps.RunFiles {
 	changes := Each(p.Changes, func(c *pb.FileChange) sweeps.FileChange {
 		return sweeps.FileChange{Path: c.GetPath(), Digest: c.GetDigest(), After: c.GetAfter(), Grown: c.GetGrown()}
 	})
-	return &sweeps.RunFiles{Sources: p.Sources, Changes: changes, Texts: p.Texts, InSnapshot: p.InSnapshot, Mismatch: p.Mismatch}
+	return &sweeps.RunFiles{Sources: p.Sources, Changes: changes, Texts: p.Texts, InSnapshot: p.InSnapshot, Mismatch: p.Mismatch, WritesUnknown: p.WritesUnknown}
 }
 
 // SourceText returns the source text of a sweep; the zero value if it stores none. Viewers may not read it.

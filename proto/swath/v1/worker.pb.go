@@ -2247,7 +2247,8 @@ type RunFiles struct {
 	Changes       []*FileChange          `protobuf:"bytes,2,rep,name=changes,proto3" json:"changes,omitempty"`
 	Texts         string                 `protobuf:"bytes,3,opt,name=texts,proto3" json:"texts,omitempty"` // the id of the record with the text of the changed files
 	InSnapshot    bool                   `protobuf:"varint,4,opt,name=in_snapshot,json=inSnapshot,proto3" json:"in_snapshot,omitempty"`
-	Mismatch      string                 `protobuf:"bytes,5,opt,name=mismatch,proto3" json:"mismatch,omitempty"` // why the worker ran the snapshot although it has a checkout
+	Mismatch      string                 `protobuf:"bytes,5,opt,name=mismatch,proto3" json:"mismatch,omitempty"`                                 // why the worker ran the snapshot although it has a checkout
+	WritesUnknown bool                   `protobuf:"varint,6,opt,name=writes_unknown,json=writesUnknown,proto3" json:"writes_unknown,omitempty"` // no worker has compared the files at the end of the attempt
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2315,6 +2316,13 @@ func (x *RunFiles) GetMismatch() string {
 		return x.Mismatch
 	}
 	return ""
+}
+
+func (x *RunFiles) GetWritesUnknown() bool {
+	if x != nil {
+		return x.WritesUnknown
+	}
+	return false
 }
 
 // FileChange is a file or a path of data that differed when an attempt started, or that was written while it ran.
@@ -3073,14 +3081,15 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x03env\x18\r \x03(\tR\x03env\x12\x16\n" +
 	"\x06python\x18\x0e \x01(\tR\x06python\x12(\n" +
 	"\x05files\x18\x0f \x01(\v2\x12.swath.v1.RunFilesR\x05files\x12*\n" +
-	"\x05texts\x18\x10 \x01(\v2\x14.swath.v1.SourceTextR\x05texts\"\xa7\x01\n" +
+	"\x05texts\x18\x10 \x01(\v2\x14.swath.v1.SourceTextR\x05texts\"\xce\x01\n" +
 	"\bRunFiles\x12\x18\n" +
 	"\asources\x18\x01 \x01(\tR\asources\x12.\n" +
 	"\achanges\x18\x02 \x03(\v2\x14.swath.v1.FileChangeR\achanges\x12\x14\n" +
 	"\x05texts\x18\x03 \x01(\tR\x05texts\x12\x1f\n" +
 	"\vin_snapshot\x18\x04 \x01(\bR\n" +
 	"inSnapshot\x12\x1a\n" +
-	"\bmismatch\x18\x05 \x01(\tR\bmismatch\"d\n" +
+	"\bmismatch\x18\x05 \x01(\tR\bmismatch\x12%\n" +
+	"\x0ewrites_unknown\x18\x06 \x01(\bR\rwritesUnknown\"d\n" +
 	"\n" +
 	"FileChange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x16\n" +
