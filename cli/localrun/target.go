@@ -126,7 +126,7 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 		if err != nil {
 			return Target{}, reason{}, err
 		}
-		t, because, err := resumeTarget(f, st.Sweep, req)
+		t, because, err := resumeTarget(ctx, cl, f, st.Sweep, req)
 		if err != nil || t.Resumed {
 			return t, reason{}, err
 		}
@@ -154,7 +154,7 @@ type reason struct {
 }
 
 // resumeTarget decides whether a run of the file resumes a sweep of its directory: if something is left to do, or only settings have changed.
-func resumeTarget(f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, why reason, err error) {
+func resumeTarget(ctx context.Context, cl *home.Client, f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, why reason, err error) {
 	ended := sw.State.Terminal()
 	before, err := spec.Parse(sw.Source, sw.File)
 	if err != nil && ended {
@@ -173,7 +173,7 @@ func resumeTarget(f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, w
 	if ended && sw.Counts.Failed > 0 && !editMayBeTheFix {
 		ways = fmt.Sprintf("\nhint: `swath rerun %s --failed` runs only the %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))
 	}
-	changed := f.ChangedSince(sw)
+	changed := f.ChangedSince(ctx, cl, sw)
 	switch {
 	case t.change.Another != "":
 		if changed == "" && req.Reuse == nil && !f.Spec.Reuse && f.Spec.CheckReuse() == nil {

@@ -173,7 +173,7 @@ func (a *Follower) EarlierTrialTimes(ctx context.Context, f *sweepfile.File) (so
 		return so, ""
 	}
 	for _, sw := range all { // the latest first
-		if !sweepfile.IsNumberedName(sw.Name, f.Spec.Name) || !f.OwnsSweep(sw.Sweep) || f.ChangedSince(sw.Sweep) != "" {
+		if !sweepfile.IsNumberedName(sw.Name, f.Spec.Name) || !f.OwnsSweep(sw.Sweep) || f.ChangedSince(ctx, cl, sw.Sweep) != "" {
 			continue
 		}
 		asked := 0

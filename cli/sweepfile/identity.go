@@ -1,12 +1,14 @@
 package sweepfile
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"os"
 	"slices"
 	"strings"
 
+	"swath/cli/home"
 	"swath/sweeps"
 )
 
@@ -26,33 +28,43 @@ func IsNumberedName(name, of string) bool {
 // OwnsSweep reports whether a sweep belongs to the file's directory. If the sweep's directory no longer exists and the
 // program is the same, the directory is assumed to have moved.
 func (f *File) OwnsSweep(sw *sweeps.Sweep) bool {
-	return sw.WorkDir == "" || SameDirectory(sw.WorkDir, f.WorkDir) || !exists(sw.WorkDir) && f.ChangedSince(sw) == ""
+	return sw.WorkDir == "" || SameDirectory(sw.WorkDir, f.WorkDir) || (!exists(sw.WorkDir) && f.hasProgramOf(sw))
+}
+
+// hasProgramOf reports whether a sweep was submitted with this version of the program, or has run it.
+func (f *File) hasProgramOf(sw *sweeps.Sweep) bool {
+	now := f.codeVersion()
+	return sweeps.SameCode(now, sw.Code.Version) || slices.Contains(sw.Codes, now)
 }
 
 // ChangedSince describes what has changed since the sweep's trials ran: the program or the data. It returns "" if
-// nothing has changed, or if an earlier release did not record it.
-func (f *File) ChangedSince(sw *sweeps.Sweep) string {
-	if now := f.codeVersion(); !sweeps.SameCode(now, sw.Code.Version) && !slices.Contains(sw.Codes, now) {
+// nothing has changed, or if an earlier release did not record it. It asks for the same comparison as [Loader.NoteChanges].
+// cl may be nil.
+func (f *File) ChangedSince(ctx context.Context, cl *home.Client, sw *sweeps.Sweep) string {
+	// Without records of its attempts, as from an older release, a sweep can only be compared as it was submitted.
+	hasOtherCode, mayHaveOtherData := !f.hasProgramOf(sw), true
+	if cl != nil && sw.Finished > sw.Reused {
+		record, _ := cl.SourceText(ctx, sw.ID) // an older coordinator has none
+		if differences, err := cl.CompareCode(ctx, sw.ID, f.sourceText()); err == nil && record.ID != "" {
+			// A sweep that already runs the edited program goes on, and its results name the old trials.
+			hasOtherCode = differences.Has(sweeps.WarnCodeChanged) && !slices.Contains(sw.Codes, f.codeVersion())
+			mayHaveOtherData = differences.Has(sweeps.WarnDataChanged)
+		}
+	}
+	if hasOtherCode {
 		return "ran another version of the program"
 	}
 	if sw.Code.Config == sweeps.ConfigDefault && f.wrongDefault() != "" {
 		return "trained with " + f.wrongDefault() + " instead of the config file in the command, by a fault of an older swath"
 	}
-	data, err := f.ScanData()
-	if err != nil {
-		return "" // the sweep does not begin
-	}
+	data, _ := f.ScanData() // sending it reports the error
 	for _, d := range data {
-		if isChanged(sw, d.Data) {
+		differs := func(was sweeps.Data) bool { return was.Path == d.Path && was.Stamp != "" && was.Stamp != d.Data.Stamp }
+		if mayHaveOtherData && slices.ContainsFunc(sw.Data, differs) {
 			return "had other data in " + d.Path
 		}
 	}
 	return ""
-}
-
-// isChanged reports whether data differs from what the sweep had at the same path.
-func isChanged(sw *sweeps.Sweep, d sweeps.Data) bool {
-	return slices.ContainsFunc(sw.Data, func(was sweeps.Data) bool { return was.Path == d.Path && was.Stamp != "" && was.Stamp != d.Stamp })
 }
 
 // NewSweepID returns a random id for a sweep.

@@ -97,11 +97,6 @@ func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	} else if st.Code.Digest != "" && e.Code.Digest != "" {
 		a.Note("%s: workers get the project's files as they are now", st.Name)
 	}
-	for _, d := range e.Data {
-		if isChanged(st.Sweep, d) && st.Finished > 0 {
-			a.Warn("the data %s has changed since %s began, so its earlier and later trials may not be comparable", d.Path, st.Name)
-		}
-	}
 	switch ignored := len(now.Data) < len(e.Data) || lacksData(now.Sweep); {
 	case ignored:
 		a.Warn("other machines cannot get the data of %s, because the coordinator is older than this swath\nhint: upgrade the coordinator", st.Name)

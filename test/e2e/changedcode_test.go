@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/test/harness"
 )
 
@@ -54,6 +55,47 @@ func TestWhatTrialsWriteIsNoChange(t *testing.T) {
 	p.swath("best", "s").Stderr(t, "warning: the results mix versions of the data: faces changed after trials 1-2", "`swath rerun s/1-2 --home")
 	p.swath("discard", "s/1-2", "--yes")
 	p.hasNoChange("s")
+}
+
+func TestACacheUnderDataStartsNoNewSweep(t *testing.T) {
+	t.Parallel()
+	p := newEditedProject(t, "test -e faces/cache || echo >faces/cache; test $1 != 3 -o -e fixed || exit 1", "data: faces\n")
+	harness.Swath(t, "run", p.file, "--slots", "1", "--home", p.home).Want(t, 1)
+	p.edit("fixed", "")
+	p.swath("run", p.file).Stderr(t, "s continues with 1 failed trial")
+	p.hasNoChange("s")
+	p.edit("faces/b.csv", "2")
+	p.swath("run", p.file).Stderr(t, "starting a new sweep", "had other data in faces")
+}
+
+func TestACrashChangesNoData(t *testing.T) {
+	t.Parallel()
+	p := newEditedProject(t, "echo $1 >>faces/a.csv; test $1 != 2 || { sleep 1; touch reached; until test -e go; do sleep 0.1; done; }", "data: faces\n")
+	first := harness.Start(t, "run", p.file, "--slots", "1", "--home", p.home)
+	testutil.Until(t, "the second trial", func() bool {
+		_, err := os.Stat(filepath.Join(filepath.Dir(p.file), "reached"))
+		return err == nil
+	})
+	first.Signal(os.Kill)
+	p.edit("go", "")
+	first.Wait()
+	p.swath("run", p.file, "--slots", "1").Stderr(t, "resuming it")
+	p.hasNoChange("s")
+}
+
+func TestMixedResultsAreNotReusedByName(t *testing.T) {
+	t.Parallel()
+	for _, edited := range []string{"faces/a.csv", "t.sh"} {
+		p := newEditedProject(t, "", "data: faces\n")
+		named := newEditedProject(t, "# another script", "reuse: s\n").file
+		p.swath("run", p.file)
+		p.edit(edited, "echo loss=5$1\n")
+		p.swath("rerun", "s/0")
+		p.swath("run", named, "--name", "named")
+		p.swath("results", "named", "--sort", "x", "--columns", "loss,reused_from", "--format", "csv").Stdout(t, "11,\n12,\n13,\n")
+		p.swath("rerun", "s/1-2")
+		p.swath("plan", named).Stderr(t, "3 of the 3 trials would reuse")
+	}
 }
 
 func TestReusedResultsOfOtherFiles(t *testing.T) {
