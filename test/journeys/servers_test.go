@@ -48,6 +48,9 @@ func TestFromALaptopToTheServers(t *testing.T) {
 	l.checkDashboard(l.laptop, "overnight", rows[0])
 	laptop.ok("swath best").Stderr(t, "overnight", "ssh://gpu1")
 	laptop.ok("swath best lr-search").Stderr(t, "on this machine")
+	laptop.ok("swath tag sweep.yaml/best paper").Stderr(t, "overnight", "ssh://gpu1")
+	laptop.ok("swath run sweep.yaml --from sweep.yaml/best").Stderr(t, "from trial overnight/")
+	gpu1.ok("~/.swath/bin/swath-* checkpoints get lr-search-final/0 --out ~/final")
 	laptop.run("swath doctor").Stdout(t, "a coordinator responds at ssh://gpu1")
 	laptop.ok("swath backup ~/all.tar && swath restore ~/all.tar --home ~/copy && swath ls --home ~/copy").Stdout(t, "overnight", "asmith")
 
