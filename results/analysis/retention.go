@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"swath/results"
 	"swath/sweeps"
 )
 
@@ -32,7 +33,7 @@ const (
 //  4. configurations that still lack trials;
 //  5. configurations that are not significantly worse than the winner, if seeds can be added.
 //
-// A configuration is represented by its best trial that has a stored model.
+// A configuration is represented by its best trial that has a stored model. An added trial without a result is never beaten.
 func (r Ranking) JudgeModels(stored []int64) map[int64]Verdict {
 	verdicts := make(map[int64]Verdict, len(stored))
 	for _, index := range stored {
@@ -62,7 +63,7 @@ func (p *partRanking) judgeModels(verdicts map[int64]Verdict) {
 	for i := range p.rows {
 		r := &p.rows[i]
 		isFinished := r.State == sweeps.TrialFinished // a discarded trial keeps its model for `discard --undo`
-		if !placed[r.Index] || !isFinished {
+		if !placed[r.Index] || !isFinished || p.isAddedWithoutResult(r) {
 			continue
 		}
 		verdict, isKept := kept[r.Index]
@@ -71,6 +72,16 @@ func (p *partRanking) judgeModels(verdicts map[int64]Verdict) {
 		}
 		verdicts[r.Index] = verdict
 	}
+}
+
+// isAddedWithoutResult reports whether a user added a trial that cannot be compared, such as a final fit without a validation set.
+func (p *partRanking) isAddedWithoutResult(r *results.Row) bool {
+	isAdded := r.Origin.Extends() || r.Origin == sweeps.OriginRepeated
+	lacks := func(o sweeps.Objective) bool {
+		_, hasResult := r.Result(o.Name)
+		return !hasResult
+	}
+	return isAdded && (lacks(p.file.Objective) || slices.ContainsFunc(p.objectives, lacks))
 }
 
 // modelsToKeep selects among the stored models of one part. It returns nil if none of their trials is ranked.

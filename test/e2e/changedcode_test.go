@@ -141,3 +141,19 @@ func TestARerunLosesNothing(t *testing.T) {
 	}
 	p.swath("run", p.file).Stdout(t, "3331")
 }
+
+func TestAddedTrialsWithoutAResultKeepTheirModels(t *testing.T) {
+	t.Parallel()
+	p := newEditedProject(t, `echo $1 >$SWATH_CHECKPOINT_DIR/model; [ $1 -le 3 ] || exit 0`, "")
+	p.swath("run", p.file)
+	p.swath("extend", "s/best", "x=4", "--fresh")
+	p.swath("extend", "s/best", "x=5", "--fresh")
+	p.swath("rerun", "s/3")
+	for trial, want := range map[string]string{"s/best": "1\n", "s/3": "4\n", "s/4": "5\n"} {
+		out := t.TempDir()
+		p.swath("checkpoints", "get", trial, "--out", out)
+		if got, _ := os.ReadFile(filepath.Join(out, "model")); string(got) != want {
+			t.Errorf("the model of %s is %q, want %q", trial, got, want)
+		}
+	}
+}
