@@ -162,3 +162,37 @@ func TestAnotherSeedStandsInForADeletedModel(t *testing.T) {
 		want(0, string(sweeps.WarnNoModel)+" 0")
 	})
 }
+
+func TestAWorseRerunReplacesTheBestEpoch(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 1)
+		w.submit("s", 1, "checkpoints: {keep_best: 1}")
+		m.trainEpochs(0, 1, 9, 1, 9)
+		_, _, err := w.Rerun(w.Context(), "s", sweeps.Rerun{Indices: []int64{0}, Finished: true})
+		must(w.T, err)
+		if list, err := w.Checkpoints("", "s/0"); err != nil || len(list) > 0 {
+			w.Errorf("before the rerun has saved, its checkpoints are %v, %v", list, err)
+		}
+		m.trainEpochs(0, 2, 5, 8, 8, 8)
+		w.wantKept("s", "0 at 3, 0 at 0 best")
+	})
+}
+
+func TestAnUnsentModelStaysWithItsResult(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 1)
+		w.submit("s", 1, "")
+		m.train(0, 1)
+		w.submitReusing("t", 1, "", "")
+		synctest.Wait()
+		_, _, err := w.Rerun(w.Context(), "s", sweeps.Rerun{Indices: []int64{0}, Finished: true})
+		must(w.T, err)
+		m.trainEpochs(0, 2, 5)
+		w.wantOrders("a", "keep", w.unsent(at("s", 0, 1), 9))
+		for trial, want := range map[string]int{"s/0": 0, "t/0": 1} {
+			if list, err := w.Unsent("", trial); err != nil || len(list) != want {
+				w.Errorf("%s has the unsent checkpoints %v, %v; want %d", trial, list, err, want)
+			}
+		}
+	})
+}

@@ -28,6 +28,11 @@ var replacedName = lazyregexp.New(`^replaced/[0-9]+/`)
 // IsReplaced reports whether the artifact is in a [ReplacedDir].
 func (a Artifact) IsReplaced() bool { return replacedName().MatchString(a.Name) }
 
+var replacedModel = lazyregexp.New(`^replaced/\d+/checkpoint(?:-\d+)?/`)
+
+// IsReplacedModel reports whether the artifact is a file of a checkpoint in a [ReplacedDir].
+func (a Artifact) IsReplacedModel() bool { return replacedModel().MatchString(a.Name) }
+
 // MinLinkedArtifact is the size in bytes from which a worker offers an artifact before it sends the content. A coordinator on the same
 // machine then links the file instead of storing a copy.
 const MinLinkedArtifact = 1 << 20

@@ -156,6 +156,10 @@ func (t *Trial) Replaced() int {
 	return 0
 }
 
+// IsRetired reports whether the trial has started over since an attempt, whose files then do not belong to its result. An inherited
+// checkpoint has attempt 0, which is never retired.
+func (t *Trial) IsRetired(attempt int) bool { return attempt > 0 && attempt <= t.FreshAfter }
+
 // NoteFiles records whether an attempt found other files than the sweep has recorded. run may be nil.
 func (s *Sweep) NoteFiles(run *Provenance) {
 	if run != nil && run.Files != nil {

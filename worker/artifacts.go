@@ -52,8 +52,8 @@ func keepArtifacts(root, from, sweep string, ref sweeps.AttemptRef) (kept string
 	return to, os.Rename(from, to)
 }
 
-// keepReplaced links a trial's artifacts into the directory of the result that a rerun replaces, because the coordinator may lack the large
-// ones. Without hard links, it moves them.
+// keepReplaced moves a trial's artifacts into the directory of the result that a rerun replaces, because the coordinator may lack the large
+// ones. A file that stayed would pass for one of the new result.
 func keepReplaced(root, sweep string, ref sweeps.AttemptRef, replaced int) error {
 	if replaced == 0 || keptArtifacts(root, sweep, ref) == "" {
 		return nil
@@ -75,9 +75,6 @@ func keepReplaced(root, sweep string, ref sweeps.AttemptRef, replaced int) error
 		from, to := filepath.Join(dir, name), filepath.Join(dir, sweeps.ReplacedDir(owner.Attempt), name)
 		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 			return err
-		}
-		if err := os.Link(from, to); err == nil || errors.Is(err, fs.ErrExist) {
-			return nil
 		}
 		return os.Rename(from, to)
 	})

@@ -133,7 +133,8 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: the checkpoint of the best step of trial %s is not kept\nhint: %s", sweeps.ErrNotFound, trial, progress.MissedBestHint)}
 	}
 	if found == nil {
-		return errNoCheckpoint(trial, st.Name, t, unsent, len(list) > 0)
+		artifacts, _ := cl.Artifacts(ctx, "", key) // only for the hint
+		return errNoCheckpoint(trial, st.Name, t, unsent, artifacts, len(list) > 0)
 	}
 	if err := a.extractCheckpoint(ctx, cl, *found, opt.out); err != nil {
 		return err
@@ -270,7 +271,9 @@ func missedBestStep(file *spec.Spec, t *sweeps.Trial, k sweeps.Checkpoint) strin
 }
 
 // errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.
-func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.Unsent, hasLast bool) error {
+func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.Unsent, artifacts []wire.ListedArtifact, hasLast bool) error {
+	trial := command.Quoted(fmt.Sprintf("%s/%d", sweep, t.Index))
+	wasDeleted := t.ResumePoint() >= 0
 	kind := kindNoCheckpoint
 	hint := "`swath checkpoints SWEEP` lists the kept checkpoints. A script must save its model in ${checkpoints}, or at a path under outputs; `swath artifacts get` fetches ${artifacts}"
 	switch {
@@ -280,9 +283,13 @@ func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.Unsent
 		kind, hint = kindNotUploaded, t.Outcome.Hint.Text
 	case len(unsent) > 0:
 		kind, hint = kindNotUploaded, unsent[0].Describe()
-	case len(t.Checkpoints) > 0:
+	case wasDeleted:
 		hint = "it was deleted for a better trial's output, for the quota or by `swath clean`. " +
-			fmt.Sprintf("`swath rerun %s` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs", command.Quoted(fmt.Sprintf("%s/%d", sweep, t.Index)))
+			fmt.Sprintf("`swath rerun %s` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs", trial)
+	case slices.ContainsFunc(artifacts, wire.ListedArtifact.IsReplacedModel):
+		hint = fmt.Sprintf("a rerun has moved the earlier model to replaced/ among the artifacts; `swath artifacts get %s --out DIR` fetches it", trial)
+	case t.Reused():
+		hint = fmt.Sprintf("the result is reused from sweep %s, which has no model of it; `swath rerun %s` trains the trial again", t.ReusedFrom.SweepName, trial)
 	}
 	return &app.KindError{Kind: kind, Err: fmt.Errorf("%w: no such checkpoint of trial %s is kept\nhint: %s", sweeps.ErrNotFound, name, hint)}
 }

@@ -129,6 +129,11 @@ func rank(sw *sweeps.Sweep, p Policy, c sweeps.KeptCheckpoint) {
 	sw.Best = best[:min(len(best), p.Retention.Best)]
 }
 
+// unrank removes a trial's checkpoint from the sweep's best.
+func unrank(sw *sweeps.Sweep, index int64) {
+	sw.Best = slices.DeleteFunc(slices.Clone(sw.Best), func(k sweeps.KeptCheckpoint) bool { return k.Index == index })
+}
+
 // trimCheckpoints drops the checkpoints of an unfinished trial that the sweep does not keep and that no attempt may fall back to.
 // It reports whether there were any.
 func (sw *sweep) trimCheckpoints(t *sweeps.Trial) bool {

@@ -1,10 +1,6 @@
 package dispatch
 
-import (
-	"slices"
-
-	"swath/sweeps"
-)
+import "swath/sweeps"
 
 // Discard takes the results of finished trials out of their sweep: the trials are then cancelled and have no metrics. So
 // nothing that compares trials or learns from them needs to know of it. With Undo the results come back.
@@ -28,12 +24,11 @@ func (s *State) onDiscard(e Discard) error {
 	if e.Undo {
 		from, to = to, from
 	}
-	record.Best = slices.Clone(record.Best)
 	for _, m := range e.Of {
 		m.State = to
 		record.Counts.Add(from, 1, -1)
 		record.Counts.Add(to, 1, 1)
-		record.Best = slices.DeleteFunc(record.Best, func(k sweeps.KeptCheckpoint) bool { return k.Index == m.Ref.Index })
+		unrank(record, m.Ref.Index)
 		s.remeasured = append(s.remeasured, m)
 	}
 	for _, k := range e.Best {

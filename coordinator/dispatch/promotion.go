@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"swath/sweeps"
@@ -56,7 +55,7 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 		t.Checkpoints[i].Failed = true
 	}
 	t.Trained = 0
-	sw.Best = slices.DeleteFunc(slices.Clone(sw.Best), func(k sweeps.KeptCheckpoint) bool { return k.Index == t.Index })
+	unrank(sw.Sweep, t.Index)
 	s.markDirty(sw)
 	s.warn(sw, t, sweeps.Warning{
 		Kind:    sweeps.WarnFromScratch,

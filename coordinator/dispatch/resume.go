@@ -68,7 +68,7 @@ func (s *State) noteResumption(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 	next := fallbackOf(t.Checkpoints, from)
 	if next == "" {
 		for i, c := range t.Checkpoints {
-			t.Checkpoints[i].Failed = c.Attempt > 0 && c.Attempt <= t.FreshAfter // see retireOwnCheckpoints
+			t.Checkpoints[i].Failed = t.IsRetired(c.Attempt) // see retireOwnCheckpoints
 		}
 		s.withdraw(sw, t, sweeps.WarnFallback)
 		return false
@@ -122,6 +122,6 @@ func (s *State) checkCode(sw *sweep, t *sweeps.Trial) {
 func (s *State) startOver(sw *sweep, t *sweeps.Trial) {
 	dropCheckpoints(t)
 	t.Trained = 0
-	sw.Best = slices.DeleteFunc(slices.Clone(sw.Best), func(k sweeps.KeptCheckpoint) bool { return k.Index == t.Index })
+	unrank(sw.Sweep, t.Index)
 	s.clearWarnings(sw, t, sweeps.ByRerun)
 }

@@ -1,15 +1,18 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
 	"mime"
 	"net/http"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"swath/coordinator"
+	"swath/coordinator/files"
 	"swath/sweeps"
 )
 
@@ -66,7 +69,13 @@ func (s *Server) artifact(w http.ResponseWriter, r *http.Request, c *coordinator
 		return err
 	}
 	name := r.PathValue("name")
-	content, err := c.Files.Artifacts.Open(t.Latest().TrialKey, name)
+	if t.Latest().Attempt > 1 { // a file from before a rerun may still be stored under this name
+		list, err := c.Files.Artifacts.OfTrial(t)
+		if !slices.ContainsFunc(list, func(a files.ListedArtifact) bool { return a.Name == name }) {
+			return cmp.Or(err, fmt.Errorf("%w: trial %d has no artifact %q", sweeps.ErrNotFound, t.Index, name))
+		}
+	}
+	content, err := c.Files.Artifacts.Open(t.TrialKey, name)
 	if err != nil {
 		return err
 	}

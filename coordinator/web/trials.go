@@ -365,7 +365,7 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 		}
 	}
 	for _, k := range t.Checkpoints {
-		if c.Files.Kept(k.Digest) {
+		if c.Files.Kept(k.Digest) && !t.IsRetired(k.Attempt) {
 			out.Checkpoints = append(out.Checkpoints, checkpoint{k.Step, k.Size, k.Saved})
 		}
 	}

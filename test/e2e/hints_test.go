@@ -140,6 +140,12 @@ var hintScenarios = map[string]string{
 		echo 'echo 1 > "$SWATH_CHECKPOINT_DIR/m"; echo "{\"checkpoint\": \"m\", \"step\": 1}" >> "$SWATH_REPORT"; . ./rest.sh' > train.sh
 		touch fail; swath run sweep.yaml; rm fail; echo '# edited' >> train.sh
 		! swath rerun s --failed`,
+	"rerun of a reused result": `
+		echo 'echo 1 > "$SWATH_CHECKPOINT_DIR/m"; echo "loss=0.$SWATH_INDEX"' > train.sh
+		swath run sweep.yaml; swath run sweep.yaml --name wide --reuse; swath rerun s/0
+		! swath checkpoints get wide/0 --out files
+		swath clean s --checkpoints --yes
+		! swath checkpoints get wide/1 --out model`,
 	"continued trial": `
 		echo 'm=$SWATH_CHECKPOINT_DIR/m; echo >> "$m"; echo "step=$(wc -l < "$m") loss=0.$SWATH_INDEX"' > train.sh
 		swath run sweep.yaml

@@ -43,21 +43,24 @@ func TestEveryCommandNamesOneWinner(t *testing.T) {
 			c.checkComparedCost(trials)
 			if c.followsAdvice && !c.asha && !c.twoGoals && !c.target {
 				c.checkSettleAndTrainLonger()
-				return
+			} else {
+				if c.change() {
+					c.check(c.swath("watch", "s").Out, true)
+				}
+				c.checkExtend()
 			}
-			if c.change() {
-				c.check(c.swath("watch", "s").Out, true)
-			}
-			c.checkExtend()
+			c.checkFilesAfterReruns()
 		})
 	}
 }
 
-// contestTrainer prints the rows of its table, and saves its parameters as its model.
+// contestTrainer prints the rows of its table, and saves its parameters as its model. Its files say whether it ran before or after a rerun.
 const contestTrainer = `seed=0 fold=0 dataset=a
 for a; do eval "${a#--}"; done
 seed=${random_state:-$seed}
 echo "$x $dataset $fold $seed $epochs" >"$SWATH_CHECKPOINT_DIR/model"
+[ -e "$TABLE.rerun" ] && version=new || version=old
+for file in "$SWATH_CHECKPOINT_DIR/version" "$SWATH_ARTIFACT_DIR/version" "$SWATH_ARTIFACT_DIR/$version"; do printf $version >"$file"; done
 grep "^$x $dataset $fold $((seed % 5)) " "$TABLE" | head -n "$epochs" | while read -r _ _ _ _ epoch acc size cost; do
   if [ -z "$DERIVED" ]; then
     echo "{\"step\": $epoch, \"metrics\": {\"acc\": $acc, \"size\": $size, \"cost\": $cost}}"
