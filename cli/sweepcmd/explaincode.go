@@ -46,14 +46,11 @@ func (a *commands) restoreCode(ctx context.Context, trial string, opt codeOption
 		return err
 	}
 	defer cl.Close()
-	found, err := cl.FindTrials(ctx, trial)
+	t, _, err := cl.FindTrialAndSweep(ctx, trial)
 	if err != nil {
 		return err
 	}
-	if len(found) != 1 {
-		return fmt.Errorf("%w: no trial %q", sweeps.ErrNotFound, trial)
-	}
-	t, ref := found[0], found[0].Latest()
+	ref := t.Latest()
 	ref.Attempt = cmp.Or(opt.attempt, ref.Attempt)
 	text, run, err := cl.AttemptText(ctx, ref)
 	if err != nil {

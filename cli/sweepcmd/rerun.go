@@ -140,18 +140,11 @@ func (a *commands) resolveTrialID(ctx context.Context, arg string) (string, erro
 	if _, err := cl.Sweep(ctx, arg); err == nil { // a short sweep name may also be the prefix of an ID
 		return arg, nil
 	}
-	found, err := cl.FindTrials(ctx, arg)
+	t, st, err := cl.FindTrialAndSweep(ctx, arg)
 	if err != nil {
 		return "", err
 	}
-	if len(found) != 1 {
-		return "", fmt.Errorf("%w: no trial %q", sweeps.ErrNotFound, arg)
-	}
-	st, err := cl.Sweep(ctx, string(found[0].Sweep))
-	if err != nil {
-		return "", err
-	}
-	return fmt.Sprintf("%s/%d", st.Name, found[0].Index), nil
+	return fmt.Sprintf("%s/%d", st.Name, t.Index), nil
 }
 
 // indexOf asks the coordinator for the index of a trial.
@@ -161,14 +154,10 @@ func (a *commands) indexOf(ctx context.Context, trial string, needsModel bool) (
 		return 0, err
 	}
 	defer cl.Close()
-	found, err := cl.FindTrials(ctx, trial)
+	t, _, err := cl.FindTrialAndSweep(ctx, trial)
 	if err != nil {
 		return 0, err
 	}
-	if len(found) != 1 {
-		return 0, fmt.Errorf("%w: no trial %q", sweeps.ErrNotFound, trial)
-	}
-	t := found[0]
 	if needsModel {
 		if t, err = progress.FindModel(ctx, a.App, cl, t); err != nil {
 			return 0, err

@@ -25,14 +25,7 @@ func FinalModelFile(search []byte, file string, params sweeps.Params) ([]byte, e
 		return nil, err
 	}
 	values := topLevel(search)
-	if values["metrics"] == nil {
-		values["metrics"] = nodeOf("all")
-	}
-	for _, metric := range values["metrics"].Content {
-		if goal := entryOf(metric, "goal"); goal != nil {
-			*goal = *nodeOf("null")
-		}
-	}
+	values["metrics"] = readingRules(values["metrics"])
 	source := fmt.Appendf(nil, "name: %q\nmethod: grid\ncheckpoints: {keep_last: %d}\nparameters: %s\n",
 		s.Name+"-final", max(s.Retention.Last, 1), onLine(s.fixedParameters(params)))
 	for _, key := range trainingKeys {
@@ -41,6 +34,21 @@ func FinalModelFile(search []byte, file string, params sweeps.Params) ([]byte, e
 		}
 	}
 	return source, nil
+}
+
+// readingRules reduces the key metrics to the entries that say how to read a value. The others may need a validation score.
+func readingRules(metrics *yaml.Node) *yaml.Node {
+	rules := nodeOf("[]")
+	for _, metric := range inFlow(metrics).Content {
+		if entryOf(metric, "read") != nil || entryOf(metric, "pattern") != nil {
+			setEntry(metric, "goal", nodeOf("null"))
+			rules.Content = append(rules.Content, metric)
+		}
+	}
+	if len(rules.Content) == 0 {
+		return nodeOf("all")
+	}
+	return rules
 }
 
 // fixedParameters returns a search space whose only configuration has a trial's parameters, and the file's other constants.

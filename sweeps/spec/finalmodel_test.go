@@ -40,7 +40,7 @@ func TestFinalModelHasTheParametersOfItsTrial(t *testing.T) {
 		"search keys": `
 method: random
 metric: {name: acc, goal: maximize, target: 0.9}
-metrics: [loss, {name: latency, goal: minimize}]
+metrics: [loss, {name: latency, read: 'took {}', goal: minimize}]
 repeat: 2
 seed: 7
 reuse: true
