@@ -121,7 +121,18 @@ func (c *Coordinator) CompareCode(nameOrID string, project sweeps.SourceText) (s
 		return nil, err
 	}
 	now := sweeps.CodeState{Use: sweeps.StateReference, Version: project.Version, Files: &sweeps.RunFiles{}, Sources: &project}
-	return h.describe(sw.Name, sweeps.CompareCode(slices.Insert(h.states, 0, now)), ""), nil
+	list := h.describe(sw.Name, sweeps.CompareCode(slices.Insert(slices.Clip(h.states), 0, now)), "")
+	return append(list, h.uncheckedDataNote(project)...), nil
+}
+
+// uncheckedDataNote names the data whose changes may come from the trials or from the user.
+func (h codeHistory) uncheckedDataNote(project sweeps.SourceText) (list sweeps.Warnings) {
+	if paths := sweeps.UncheckedData(project, h.states); paths != nil {
+		slices.Sort(paths)
+		list.Add(sweeps.NewWarning(sweeps.WarnFilesChanged, strings.Join(paths, ", ")+
+			" was written while the trials ran, so swath cannot tell whether you have edited that data"))
+	}
+	return list
 }
 
 // recordedWarnings is [sweeps.Sweep.RecordedWarnings], with what the current results show about their code and data.
@@ -166,6 +177,9 @@ func (c *Coordinator) mixedCodeWarnings(sw *sweeps.Sweep) (sweeps.Warnings, erro
 		found = sweeps.CompareCode(slices.Insert(h.states, 0, sweeps.CodeState{Use: sweeps.StateReference, Version: sw.Code.Version}))
 	}
 	list := h.describe(sw.Name, found, "the results mix versions of the ")
+	if sw.State.Terminal() { // no further attempt will decide
+		list = append(list, h.uncheckedDataNote(sweeps.SourceText{})...)
+	}
 	if a := h.mismatch; a.Run != nil && !a.Run.Files.InSnapshot {
 		list.Add(sweeps.NewWarning(sweeps.WarnFilesChanged, fmt.Sprintf("the checkout on worker %s %s, but its trials ran there, because the project was not copied",
 			a.WorkerName, a.Run.Files.Mismatch)))

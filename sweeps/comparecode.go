@@ -97,6 +97,19 @@ func CompareCode(states []CodeState) (found CodeComparison) {
 	return found
 }
 
+// UncheckedData returns the data that [CompareCode] leaves out, although a user may have edited it: too few attempts have written it to
+// tell, or the project does not have it as an attempt left it. project may be empty.
+func UncheckedData(project SourceText, attempts []CodeState) []string {
+	files := newFileHistory(attempts)
+	paths := files.undecidedData
+	for _, f := range project.Files {
+		if f.Role == FileOfData && slices.Contains(files.outputs, f.Path) && !files.digestsAfter[files.original(f.Digest)] {
+			paths = append(paths, f.Path)
+		}
+	}
+	return paths
+}
+
 func (o *Outdated) add(s CodeState, files []string) {
 	if s.Use == StateResult {
 		o.Trials = append(o.Trials, s.Trial)
@@ -144,12 +157,17 @@ type fileHistory struct {
 	grownOf  map[string]string // see FileChange.Grown
 	newest   map[string]string
 	compared map[*RunFiles]changedFiles // most attempts share theirs
+
+	outputs       []string        // the paths that trials write
+	undecidedData []string        // trials may write it
+	digestsAfter  map[string]bool // see FileChange.After
 }
 
 func newFileHistory(states []CodeState) *fileHistory {
 	h := &fileHistory{
 		recorded: map[*SourceText]map[string]string{}, varying: map[string]bool{}, isData: map[string]bool{},
 		grownOf: map[string]string{}, newest: map[string]string{}, compared: map[*RunFiles]changedFiles{},
+		digestsAfter: map[string]bool{},
 	}
 	first := map[string]string{}
 	for _, s := range states {
@@ -157,7 +175,8 @@ func newFileHistory(states []CodeState) *fileHistory {
 			continue
 		}
 		for _, c := range s.Files.Changes {
-			if h.varying[c.Path] = true; c.Grown != "" && h.original(c.Grown) != h.original(cmp.Or(c.After, c.Digest)) {
+			h.varying[c.Path], h.digestsAfter[c.After] = true, true
+			if c.Grown != "" && h.original(c.Grown) != h.original(cmp.Or(c.After, c.Digest)) {
 				h.grownOf[h.original(c.Grown)] = cmp.Or(c.After, c.Digest)
 			}
 		}
@@ -175,7 +194,8 @@ func newFileHistory(states []CodeState) *fileHistory {
 			}
 		}
 	}
-	for _, file := range h.writtenByTrials(states) {
+	h.outputs, h.undecidedData = h.writtenByTrials(states)
+	for _, file := range slices.Concat(h.outputs, h.undecidedData) {
 		delete(h.varying, file)
 	}
 	return h
@@ -191,16 +211,18 @@ func (h *fileHistory) original(digest string) string {
 
 // writtenByTrials returns the files that were written during every completed attempt. One edit hits all attempts that run at that time, so
 // there must have been several writes, and more for a type that users edit more often than programs do. Data has only its times
-// compared, so it is taken to be written by trials until an attempt shows otherwise.
-func (h *fileHistory) writtenByTrials(states []CodeState) (files []string) {
+// compared, so it is undecided until a later attempt shows who writes it.
+func (h *fileHistory) writtenByTrials(states []CodeState) (files, undecidedData []string) {
 	attempts, writers, writes := 0, map[string]int{}, map[string]map[FileChange]bool{}
-	grown := map[string]int{} // rewriting a cache shows as a write only to a worker that started after the cache was created
-	hasCompleted := false
+	grown := map[string]int{}   // rewriting a cache shows as a write only to a worker that started after the cache was created
+	isSeen := map[string]bool{} // a completed attempt has found a change
 	for _, s := range states {
 		if s.Files == nil || s.Files.InSnapshot || !s.Completed {
 			continue
 		}
-		hasCompleted = true
+		for _, c := range s.Files.Changes {
+			isSeen[c.Path] = true
+		}
 		if s.Files.WritesUnknown {
 			continue
 		}
@@ -224,12 +246,14 @@ func (h *fileHistory) writtenByTrials(states []CodeState) (files []string) {
 			needed = 2
 		}
 		isOutput := writers[file]+grown[file] == attempts && len(writes[file]) >= needed
-		mayBeOutput := h.isData[file] && hasCompleted && writers[file] == attempts
-		if isOutput || mayBeOutput || writes[file][FileChange{Path: file, Digest: DigestOutput, After: DigestOutput}] {
+		mayBeOutput := h.isData[file] && isSeen[file] && writers[file] == attempts
+		if isOutput || writes[file][FileChange{Path: file, Digest: DigestOutput, After: DigestOutput}] {
 			files = append(files, file)
+		} else if mayBeOutput {
+			undecidedData = append(undecidedData, file)
 		}
 	}
-	return files
+	return files, undecidedData
 }
 
 // changedSince returns the files that differ from the newest state that has them. It must be called with the states in their order.

@@ -3,6 +3,7 @@ package localrun
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"swath/cli/console"
@@ -32,6 +33,7 @@ type Target struct {
 	source  []byte
 	version int
 	change  spec.Change
+	latest  string // the newest sweep of its file, which the file's path means
 }
 
 // Resume resumes a sweep and prints what remains to be done. Failed trials run again if the sweep had ended, or was
@@ -73,6 +75,9 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 		}
 	}
 	a.Note("%s %s (use --name to start a new sweep instead)", t.Name, left)
+	if t.latest != "" && t.latest != t.Name {
+		a.Warn("in other commands, %s means the newer sweep %s\nhint: use the name %s for this one", f.Path, t.latest, t.Name)
+	}
 	a.files.NoteChanges(ctx, cl, st, "\nhint: if that affects training, start a new sweep with --name")
 	if err := a.refresh(ctx, cl, f, t, st); err != nil {
 		return err
@@ -128,6 +133,11 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 		}
 		t, because, err := resumeTarget(ctx, cl, f, st.Sweep, req)
 		if err != nil || t.Resumed {
+			path := sweepfile.PathOf(sw.Sweep)
+			hasSameFile := func(other *sweeps.SweepStatus) bool { return path != "" && sweepfile.PathOf(other.Sweep) == path }
+			if i := slices.IndexFunc(all, hasSameFile); i >= 0 {
+				t.latest = all[i].Name
+			}
 			return t, reason{}, err
 		}
 		if because.done || why.ways == "" && !why.sameFile {

@@ -157,3 +157,16 @@ func TestAddedTrialsWithoutAResultKeepTheirModels(t *testing.T) {
 		}
 	}
 }
+
+func TestRunSaysWhatItCannotDecide(t *testing.T) {
+	t.Parallel()
+	p := newEditedProject(t, "test $1 != 3 || exit 1; echo $1 >>faces/a.csv", "data: faces\n")
+	run := func(flags ...string) harness.Outcome {
+		return harness.Swath(t, append([]string{"run", p.file, "--slots", "1", "--home", p.home}, flags...)...).Want(t, 1)
+	}
+	run()
+	p.edit("faces/b.csv", "2")
+	run().Stderr(t, "cannot tell whether you have edited that data", "start a new sweep with --name")
+	run("--name", "newer")
+	run().Stderr(t, "means the newer sweep newer", "use the name s ")
+}
