@@ -177,6 +177,7 @@ func (e *ending) nextStep(file *spec.Spec) string {
 		return r.State == sweeps.TrialFailed && !refused
 	})
 	preempted := slices.ContainsFunc(e.rows, func(r results.Row) bool { return r.State == sweeps.TrialFailed && r.Class == sweeps.ClassPreempted })
+	canRunAgain := (e.File == "-" || sweepfile.PathOf(e.Sweep) != "") && file.Task().SavedFunction() == ""
 	check := e.check(file)
 	mostSucceeded := 2*e.Counts.Finished > int64(len(e.rows))
 	checkComesFirst := check != nil && mostSucceeded && len(results.Failures(e.rows, e.began)) == 0
@@ -185,7 +186,7 @@ func (e *ending) nextStep(file *spec.Spec) string {
 		return "to continue the sweep, raise `time_limit` or --time-limit"
 	case runs && e.State == sweeps.SweepPaused:
 		return fmt.Sprintf("continue with `swath resume %s`", name)
-	case runs && failed && !preempted && e.Counts.Finished == 0 && sweepfile.PathOf(e.Sweep) != "" && file.Task().SavedFunction() == "":
+	case runs && failed && !preempted && e.Counts.Finished == 0 && canRunAgain:
 		return "after fixing the script or the sweep file, run the file again" // unlike a rerun, that uses the edits
 	case runs && e.fix() != "":
 		return e.fix()

@@ -82,23 +82,13 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		return err
 	}
 	defer cl.Close()
-	trials, err := cl.FindTrials(ctx, trial)
-	if err != nil {
-		return err
-	}
-	if len(trials) != 1 {
-		return fmt.Errorf("%w: no trial %q", sweeps.ErrNotFound, trial)
-	}
-	t := trials[0]
-	st, err := cl.Sweep(ctx, string(t.Sweep))
+	t, st, err := cl.FindTrialAndSweep(ctx, trial)
 	if err != nil {
 		return err
 	}
 	_, index, _ := strings.Cut(trial, "/")
 	selector, isBest := sweeps.CutBest(index)
-	if isBest {
-		a.warnAbout(st, "")
-	}
+	a.warnAbout(st, "")
 	if isBest || opt.anySeed {
 		if t, err = progress.FindModel(ctx, a.App, cl, t); err != nil {
 			return err

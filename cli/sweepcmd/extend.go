@@ -218,7 +218,7 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 		}
 		var options []string
 		for i := range changes {
-			changes[i] = f.InFull(changes[i])
+			changes[i] = f.WithParameterName(changes[i])
 			name, _, _ := strings.Cut(changes[i], "=")
 			if f.Takes(name) {
 				options = append(options, name)

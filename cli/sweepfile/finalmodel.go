@@ -27,6 +27,7 @@ func (a *Loader) LoadFinalModel(ctx context.Context, file, trial string, opt Opt
 	if s, err := spec.Parse(search.Source, search.File); err == nil && s.Adjusts() {
 		a.Warn("population-based training changed the parameters along the way, but this run has only their last values")
 	}
+	a.NoteChanges(ctx, cl, search, "; the final model uses the current files")
 	opt.from = t
 	opt.seed = &Seed{search.Code.SeedName, search.Code.Seed}
 	f, err := a.Load(file, opt)

@@ -119,7 +119,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		a.LastFile = app.SweepSource{Call: opt.call} // the user's line numbers no longer apply
 	}
 	if !proposed { // a proposed file has them
-		if source, err = withValues(source, file, opt.set); err != nil {
+		if source, err = withValues(source, file, opt); err != nil {
 			return nil, err
 		}
 	}

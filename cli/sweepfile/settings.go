@@ -246,35 +246,49 @@ func (f *File) destinations() (all []code.Destination) {
 	return all
 }
 
-// InFull returns an assignment with the full name of its parameter, if it has a short name for the same config key, as the summary does.
-func (f *File) InFull(assignment string) string {
+// WithParameterName returns an assignment with the name of the parameter that already sets its config key or seed. One of the two names
+// may be short, as in the summary.
+func (f *File) WithParameterName(assignment string) string {
 	var names []string
 	for _, p := range f.Spec.Space.Parameters() {
 		names = append(names, p.Name)
 	}
-	short, value, _ := strings.Cut(assignment, "=")
-	full := sweeps.FullName(short, names)
-	if full == short || code.Values(f.WorkDir, f.Spec.Task()).Program.HasOption(short) {
+	given, value, _ := strings.Cut(assignment, "=")
+	if slices.Contains(names, given) {
 		return assignment
 	}
-	isInFile := func(params sweeps.Params) bool {
-		d, _ := f.deliver(params) // after an error, the name remains
-		return !slices.Contains(d.Rest, short)
-	}
-	if isInFile(sweeps.Params{short: int64(0)}) && !isInFile(sweeps.Params{short: int64(0), full: int64(0)}) {
-		return full + "=" + value
+	for _, name := range names {
+		isRenamedSeed := name == sweeps.SeedParam && given == f.Spec.SeedName
+		if isRenamedSeed || f.isShortName(given, name) || f.isShortName(name, given) {
+			return name + "=" + value
+		}
 	}
 	return assignment
 }
 
+// isShortName reports whether a parameter named short sets the config key full.
+func (f *File) isShortName(short, full string) bool {
+	if !strings.HasSuffix(full, "."+short) || code.Values(f.WorkDir, f.Spec.Task()).Program.HasOption(short) {
+		return false
+	}
+	isInFile := func(params sweeps.Params) bool {
+		d, err := f.deliverAsNamed(params)
+		return err == nil && !slices.Contains(d.Rest, short)
+	}
+	return isInFile(sweeps.Params{short: int64(0)}) && !isInFile(sweeps.Params{short: int64(0), full: int64(0)})
+}
+
 // withValues applies the assignments of --set to a sweep file.
-func withValues(source []byte, file string, assignments []string) (_ []byte, err error) {
-	for _, assignment := range assignments {
+func withValues(source []byte, file string, opt Options) (_ []byte, err error) {
+	for _, assignment := range opt.set {
 		if s, invalid := spec.Parse(source, file); invalid == nil { // Read reports the error
+			if opt.seed != nil {
+				s.SeedName = opt.seed.Name
+			}
 			f := &File{Path: file, Spec: s}
 			f.WorkDir, _ = os.Getwd() // likewise
 			f.chooseWorkDir()
-			assignment = f.InFull(assignment)
+			assignment = f.WithParameterName(assignment)
 		}
 		if source, err = spec.WithValue(source, assignment); err != nil {
 			return nil, err

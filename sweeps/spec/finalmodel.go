@@ -58,18 +58,26 @@ func (s *Spec) fixedParameters(params sweeps.Params) *yaml.Node {
 	space := inFlow(nil)
 	for _, p := range s.Space.params {
 		value, inTrial := params.Get(p.name())
-		result, _ := computed.Get(p.name())
+		result, isComputed := computed.Get(p.name())
 		isExpression := p.dist == Derived && p.row == nil
-		switch {
-		case inTrial && isExpression && same(value, result): // it must follow the values of --set
-			setParameter(space, p.path, map[string]any{"expr": p.expr.source})
-		case inTrial:
-			setParameter(space, p.path, map[string]any{"value": value})
-		case p.dist == Constant && p.when == nil:
-			setParameter(space, p.path, map[string]any{"value": p.values[0]})
-		case p.couples == nil: // the command or the resources may still mention it
-			setParameter(space, p.path, map[string]any{"value": int64(0), "when": "false"})
+		// Conditions and expressions that agree with the trial stay, so that they follow the values of --set.
+		definition := map[string]any{}
+		if p.when != nil && inTrial == isComputed {
+			definition["when"] = p.when.source
 		}
+		switch {
+		case p.couples != nil:
+			continue
+		case inTrial && isExpression && same(value, result):
+			definition["expr"] = p.expr.source
+		case inTrial:
+			definition["value"] = value
+		case p.dist == Constant && (p.when == nil || !isComputed):
+			definition["value"] = p.values[0]
+		default: // the command or the resources may still mention it
+			definition["value"], definition["when"] = int64(0), "false"
+		}
+		setParameter(space, p.path, definition)
 	}
 	s.addConstants(space, nil, params.Without(s.Space.names()...))
 	return space

@@ -104,11 +104,13 @@ parameters:
   decay: {expr: lr / 4}
   edited: {expr: lr * 10}
   new_constant: {value: 1}
+  holdout: {value: 0.2, when: lr < 1}
+  clip: {value: 5, when: lr > 1}
   new_range: {values: [1, 2]}
   model: {parameters: {depth: {value: 8}}}`
-	trial := sweeps.Params{"epochs": int64(3), "lr": 0.5, "decay": 0.125, "edited": 1.5, "model": map[string]any{"depth": int64(2), "removed": true}}
+	trial := sweeps.Params{"epochs": int64(3), "lr": 0.5, "holdout": 0.2, "decay": 0.125, "edited": 1.5, "model": map[string]any{"depth": int64(2), "removed": true}}
 	_, params := finalTrial(t, search, trial, "lr=2.0", "full=true")
-	const want = `{"decay":0.5,"edited":1.5,"epochs":3,"full":true,"lr":2.0,"model":{"depth":2,"removed":true},"new_constant":1}`
+	const want = `{"clip":5,"decay":0.5,"edited":1.5,"epochs":3,"full":true,"lr":2.0,"model":{"depth":2,"removed":true},"new_constant":1}`
 	if got := string(params.JSON()); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
