@@ -46,7 +46,7 @@ func (f *File) ChangedSince(ctx context.Context, cl *home.Client, sw *sweeps.Swe
 	if cl != nil && sw.Finished > sw.Reused {
 		record, _ := cl.SourceText(ctx, sw.ID) // an older coordinator has none
 		if differences, err := cl.CompareCode(ctx, sw.ID, f.sourceText()); err == nil && record.ID != "" {
-			// A sweep that already runs the edited program goes on, and its results name the old trials.
+			// A sweep that already runs the edited program resumes, and its results name the old trials.
 			hasOtherCode = differences.Has(sweeps.WarnCodeChanged) && !slices.Contains(sw.Codes, f.codeVersion())
 			mayHaveOtherData = differences.Has(sweeps.WarnDataChanged)
 		}

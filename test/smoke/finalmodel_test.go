@@ -13,10 +13,10 @@ func TestFinalModelKeepsItsSeedAndItsModel(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"train.sh": `full=False
+		"train.sh": `full=false
 for a; do eval "${a#--}"; done
 echo "$lr $seed $full" >"$SWATH_CHECKPOINT_DIR/model"
-[ "$full" != False ] || echo "val_loss=$lr$seed"`,
+[ "$full" != false ] || echo "val_loss=$lr$seed"`,
 		"s.yaml": `program: train.sh
 command: [sh, "${program}", "${args}"]
 method: grid
@@ -45,7 +45,7 @@ parameters: {lr: {values: [0.2, 0.1]}}`,
 	swath("run", file, "--from", "s/1", "--name", "other").Want(t, 0)
 	swath("extend", "other/0", "seed=9").Want(t, 0)
 	swath("best", file).Want(t, 0).Stdout(t, "# s/2:")
-	for trial, want := range map[string]string{"s-final/best": "0.1 5 True\n", "other/0": "0.2 6 False\n", "other/1": "0.2 9 False\n"} {
+	for trial, want := range map[string]string{"s-final/best": "0.1 5 true\n", "other/0": "0.2 6 false\n", "other/1": "0.2 9 false\n"} {
 		out := filepath.Join(t.TempDir(), "out")
 		swath("checkpoints", "get", trial, "--out", out).Want(t, 0)
 		if got, err := os.ReadFile(filepath.Join(out, "model")); string(got) != want {
