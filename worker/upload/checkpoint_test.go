@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+	"time"
 
 	"swath/internal/fileio"
 	"swath/proto/wire"
@@ -90,7 +91,7 @@ func TestCheckpointHasTheStepAndValueOfTheObjective(t *testing.T) {
 		f.task.Metrics = []sweeps.MetricRule{{Name: "loss"}}
 		at := f.attempt(0, 1)
 		at.Begin()
-		f.write(at.Dir, wire.Stdout, c.printed)
+		f.setAge(f.write(at.Dir, wire.Stdout, c.printed), time.Second) // a busy worker looks late
 		for _, line := range c.report {
 			f.report(at, line)
 		}

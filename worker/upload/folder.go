@@ -49,6 +49,7 @@ func (at *Attempt) announceFolder(ended bool) error {
 	if at.saving.announcing = l.written; !ended {
 		at.noteRest()
 	}
+	at.sightings() // a value that is first seen after the announcement would get its time
 	f, err := os.OpenFile(exec.ReportFile(at.Dir), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
