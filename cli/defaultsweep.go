@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -40,7 +41,13 @@ func (a *invocation) defaultSweepArg(command *cobra.Command) {
 			}
 			args = []string{name}
 		}
-		return run(cmd, args)
+		// If a run ends in the middle of a query, the home's files have the answer. Other commands may already have printed a part.
+		mayRepeat := home.ServedByRun(a.Config.Home) && slices.Contains([]string{"status", "results", "best"}, cmd.Name())
+		err := run(cmd, args)
+		if mayRepeat && errors.Is(err, sweeps.ErrUnavailable) {
+			return run(cmd, args)
+		}
+		return err
 	}
 }
 
