@@ -55,7 +55,7 @@ func (f *File) FindSeed() (found SeedSearch) {
 	}
 	values, source := code.Values(f.WorkDir, task), f.Program().Text()
 	program, params := values.Program, first.Params.Without(sweeps.SeedParam)
-	if command.MayAskForParameters(source) && readsSeed().MatchString(source) && !program.HasOption(sweeps.SeedParam) {
+	if mayAskForSeed(source) && !program.HasOption(sweeps.SeedParam) {
 		return found
 	}
 	options, keys := f.seedOptions(program), f.seedKeys(program, params)
@@ -86,6 +86,14 @@ func (f *File) FindSeed() (found SeedSearch) {
 	isKnown := program.IsKnown() || !command.Passes(task) && len(task.Settings) > 0
 	found.IsLost = found.Candidates == nil && isKnown
 	return found
+}
+
+// mayAskForSeed reports whether a program may take its seed from swath or W&B.
+func mayAskForSeed(source string) bool {
+	if isCompiled := strings.ContainsRune(source, 0); isCompiled { // the patterns are for scripts, and take seconds on a binary
+		return strings.Contains(source, "SWATH_SEED")
+	}
+	return command.MayAskForParameters(source) && readsSeed().MatchString(source)
 }
 
 // readsSeed matches how a script takes the seed from the parameters that swath or W&B gives it.
