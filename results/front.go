@@ -1,6 +1,7 @@
 package results
 
 import (
+	"cmp"
 	"strings"
 
 	"swath/sweeps"
@@ -16,8 +17,8 @@ type front struct {
 	over    int // trials that violate a metric constraint
 }
 
-// newFront parses the names in Question.Pareto. A metric with a goal counts by its goal. For other numbers less
-// is better, or more if the name has a minus in front.
+// newFront parses the names in Question.Pareto. A metric counts by its stated goal, or else by the one that its name implies.
+// Other numbers are minimized. A minus in front of a name always maximizes it.
 func newFront(names string, a *Answer) (*front, error) {
 	if strings.TrimSpace(names) == Goals {
 		var goals []sweeps.Objective
@@ -34,17 +35,25 @@ func newFront(names string, a *Answer) (*front, error) {
 	if err != nil {
 		return nil, invalidf("--pareto: %w", err)
 	}
+	var directions []string
 	for _, k := range order.keys {
 		if !k.field.kind.comparable(float) {
 			return nil, invalidf("--pareto: %s is %s, not a number%s", k.field.name, k.field.kind, k.field.note)
 		}
-		k.descending = k.descending || a.objectives.Goals[k.field.metric()] == sweeps.Maximize
+		metric := k.field.metric()
+		goal := cmp.Or(a.objectives.Goals[metric], sweeps.InferGoal(metric), sweeps.Minimize)
+		if k.descending {
+			goal = sweeps.Maximize
+		}
+		k.descending = goal == sweeps.Maximize
+		directions = append(directions, string(goal)+"s "+k.field.name)
 		f.keys = append(f.keys, k)
 	}
 	if len(f.keys) < 2 {
 		return nil, invalidf("--pareto: a Pareto front needs at least two columns, as in --pareto=loss,duration_s")
 	}
 	a.Hints = append(a.Hints, order.Hints()...)
+	a.Hints = append(a.Hints, "the Pareto front "+strings.Join(directions, ", "))
 	return f, nil
 }
 

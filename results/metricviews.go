@@ -217,12 +217,12 @@ func (v *pointsView) read(c Cursor) value {
 	last := c.value(columns.Key{Space: columns.LastStep, Name: v.metric})
 	step := v.step
 	switch {
-	case v.fold != "":
-		return v.folded(c)
 	case v.curve:
 		return v.drawn(c)
 	case last.kind == missing && !sweeps.IsUsage(v.metric):
-		return value{}
+		return value{} // a discarded trial keeps its points, but has no result
+	case v.fold != "":
+		return v.folded(c)
 	case v.best != "":
 		if best := steadyField(v.best).get(c); best.kind == missing || math.IsNaN(best.float()) {
 			return value{} // it diverged, and is no result

@@ -42,8 +42,8 @@ x.max, x.mean and x.at(5), its value at step 5. --columns, --sort and --agg acce
 of trials. --agg selects other columns: count, mean, sd, ci, min, max or median of a metric's last value, of best.x, or of
 any other number. Unfinished trials count only in count(). --pivot makes one column per value of a parameter.
 
---pareto lists the Pareto front of the metrics that have a goal, or of the columns that you specify. Smaller is better,
-unless the metric's goal is maximize or its name has a - in front.`,
+--pareto lists the Pareto front of the metrics that have a goal, or of the columns that you specify. A metric without a goal
+gets one from its name, so accuracy is maximized. Other columns are minimized. A - in front of a name maximizes it.`,
 		Example: `  swath results vit-patch-size --where 'patch_size <= 8' --sort -test_accuracy
   swath results quickstart --format csv --columns index,embed_dim,test_accuracy
   swath results quickstart --where 'state == "failed"' --columns index,error

@@ -288,7 +288,15 @@ func (s *Server) follow(ctx context.Context, c *coordinator.Coordinator, sw *swe
 			m := progress{Sweep: summaryOf(&p.SweepStatus), Running: rowsOf(p.Running, aims, now), Workers: p.Workers, Slots: p.Slots}
 			m.Notes, m.Warnings = append([]string{}, p.AllWarnings.Notes()...), apijson.FromWarnings(p.AllWarnings)
 			if len(p.Ended) <= maxEnded && !missed {
-				m.Ended = rowsOf(p.Ended, aims, now)
+				var ended []*sweeps.Trial
+				for _, t := range p.Ended { // the output of running trials would have to be parsed for every message
+					t, err := c.WithAllMetrics(p.Sweep, t)
+					if err != nil {
+						return err
+					}
+					ended = append(ended, t)
+				}
+				m.Ended = rowsOf(ended, aims, now)
 				m.More = moreOf(slices.Concat(p.Running, p.Ended), objective)
 			}
 			if !p.State.Terminal() {

@@ -327,7 +327,11 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	if err != nil {
 		return err
 	}
-	row := results.FromTrial(t, results.ObjectivesOf(d.file), time.Now())
+	complete, err := c.WithAllMetrics(d.sweep, t)
+	if err != nil {
+		return err
+	}
+	row := results.FromTrial(complete, results.ObjectivesOf(d.file), time.Now())
 	row.Tags, row.Note = d.annotations[t.Index].Tags, d.annotations[t.Index].Note
 	out.Trial, out.Class, out.Error, out.Labels = &row, row.Class, row.Error, labelsOf(d.file)
 	out.Epochs = countsEpochs(r.Context(), c, t.Sweep, d.file, &d.sweep.MetricSource)

@@ -598,3 +598,31 @@ test('a page whose coordinator was killed says so, and comes back by itself with
   await gone.waitFor({ state: 'detached' })
   await until('the next attempt', async () => Number(await attempts()) === before + 1 && (await page.locator('.status .state').innerText()) === 'finished')
 })
+
+test('an open page fills in the unlisted metrics of trials as they end', async () => {
+  writeFileSync(join(dir, 'scores.sh'), `while [ $1 != 1 ] && [ ! -e "$GATE-$1" ]; do sleep 0.1; done
+echo "val_loss=0.$1"
+echo "test_acc=0.7$1"
+`)
+  writeFileSync(join(dir, 'scores.yaml'), `name: scores
+method: grid
+metric: {name: val_loss}
+command: [sh, scores.sh, "\${x}"]
+parameters: {x: {values: [1, 2, 3, 4]}}
+`)
+  const home = folder()
+  const own = await serve(home, 4, { GATE: gate })
+  const tab = await page.context().newPage()
+  try {
+    run(['submit', 'scores.yaml', '--home', home], {}, dir)
+    await tab.goto(new URL('/sweep/scores', own.address).href)
+    for (const x of [1, 2, 3]) { // the fourth trial keeps the sweep running, because its end reloads the table
+      writeFileSync(`${gate}-${x}`, '')
+      await tab.getByRole('region', { name: 'Trials' }).getByText(new RegExp(`^0\\.7${x}0*$`)).first().waitFor()
+    }
+  } finally {
+    writeFileSync(`${gate}-4`, '')
+    await tab.close()
+    await own.stop()
+  }
+})
