@@ -19,7 +19,7 @@ type Reading struct {
 	// Chance is how likely it is that this is the objective, from 0 to 1.
 	Chance   float64
 	Recorded bool // the values of this reading are those that are recorded
-	Curve    bool // they are recorded, and follow the epochs or steps of a training
+	Curve    bool // they belong to the recorded curve, which keeps its winner until the user chooses
 }
 
 // Readings are the candidates for an ambiguous objective, the likeliest first.
@@ -31,7 +31,7 @@ func (list Readings) WithholdWinner() bool { return len(list) > 0 && !list[0].Cu
 // Rule returns the rule that records the reading as a metric.
 func (r Reading) Rule(metric string) MetricRule {
 	if r.Read == "" {
-		return MetricRule{Name: metric, Confirmed: true}
+		return MetricRule{Name: metric, Last: r.Last, Confirmed: !r.Last}
 	}
 	return MetricRule{Name: metric, Pattern: LinePattern(r.Read), Last: r.Last, Mean: r.Mean}
 }
@@ -42,7 +42,7 @@ func (r Reading) Entry(metric string) string {
 		return "set metric.name to " + Quoted(r.Name)
 	}
 	if r.Read == "" {
-		return fmt.Sprintf("metrics: [{name: %s, last: false}]", Quoted(metric))
+		return fmt.Sprintf("metrics: [{name: %s, last: %t}]", Quoted(metric), r.Last)
 	}
 	counts := ""
 	switch {

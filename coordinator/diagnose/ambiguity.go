@@ -9,6 +9,7 @@ import (
 	"swath/scrape/objective"
 	"swath/sweeps"
 	"swath/sweeps/columns"
+	"swath/sweeps/search"
 	"swath/sweeps/spec"
 )
 
@@ -106,12 +107,29 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.O
 		}
 		trial.Index, trial.Recorded = t.Index, recorded
 		trial.Legacy = isLegacy
+		if trial.Restarts, err = c.restarts(t.Latest(), metric.Name); err != nil {
+			return nil, err
+		}
 		trials = append(trials, trial)
 		if len(trials) == MaxComparedOutputs {
 			break
 		}
 	}
 	return trials, nil
+}
+
+// restarts reports whether a second curve begins among the first values of a metric. Unlike the output that is read, the recorded
+// series has its middle, and lacks the epochs that were repeated after resuming.
+func (c *Checks) restarts(ref sweeps.AttemptRef, metric string) (found bool, err error) {
+	remaining, wentBack := 50_000, false
+	var previous sweeps.Point
+	err = c.Metrics.Read(ref, metric, func(p sweeps.Point) bool {
+		found = wentBack // a single value is no curve: it may repeat the best epoch
+		wentBack, previous = search.BeginsCurve(p, previous), p
+		remaining--
+		return !found && remaining > 0
+	})
+	return found, err
 }
 
 // sampleFinished yields the indices of the first 200 finished trials, then of at most 200 more that are spread evenly over the rest.

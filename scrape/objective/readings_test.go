@@ -15,6 +15,7 @@ import (
 
 	"swath/scrape"
 	"swath/sweeps"
+	"swath/sweeps/search"
 )
 
 // recorded returns the best value that swath records while a program prints a text; NaN if it finds none.
@@ -31,6 +32,20 @@ func recorded(t *testing.T, metric string, goal sweeps.Goal, stdout, stderr stri
 		}
 	}
 	return best
+}
+
+// restarts reports whether the recorded values of a text go back to an earlier epoch or step.
+func restarts(metric, stdout, stderr string) bool {
+	points, _, _ := scrape.ReadAll([]scrape.Rule{{Name: metric}}, strings.NewReader(stdout), strings.NewReader(stderr))
+	var previous sweeps.Point
+	for _, p := range points {
+		point := sweeps.Point{Step: p.Step, Rewound: p.Rewound, HasEpoch: p.HasEpoch, Epoch: p.Epoch, LineEpoch: p.LineEpoch}
+		if search.BeginsCurve(point, previous) {
+			return true
+		}
+		previous = point
+	}
+	return false
 }
 
 // outputs returns the files of testdata/outputs.tar.gz.
@@ -78,10 +93,17 @@ func TestRecordedOutputs(t *testing.T) {
 		for i, f := range s.Files {
 			values = append(values, recorded(t, s.Metric, goal, files[f[0]], files[f[1]]))
 			trials = append(trials, Trial{Index: int64(i), Recorded: values[i], Text: files[f[0]] + "\n" + files[f[1]]})
+			trials[i].Restarts = restarts(s.Metric, files[f[0]], files[f[1]])
 		}
 		isRight := func(r sweeps.Reading) bool { return slices.Contains(s.Right, r.Trial) }
 		end, now := "no value", winners(values, goal)
-		switch list := Candidates(s.Metric, goal, trials); {
+		list := Candidates(s.Metric, goal, trials)
+		if len(list) > 0 && list[0].Curve && list[0].Last { // the winner is still named
+			t.Logf("last or best: %s, right %v: %+v", s.ID, s.Right, list)
+			count["last or best"]++
+			list = nil
+		}
+		switch {
 		case slices.ContainsFunc(list, isRight):
 			end = "asked"
 		case list != nil:
@@ -96,6 +118,9 @@ func TestRecordedOutputs(t *testing.T) {
 		}
 	}
 	t.Log(count)
+	if 20*count["last or best"] > count["right"] {
+		t.Error("the last value is offered for more than 5% of the outputs")
+	}
 	if count["right"] < 151 || count["right"]+count["asked"] < 213 || count["wrong"] > 1 || count["asked in vain"] > 3 {
 		t.Error("worse than before: at least 151 right, 213 right or asked, at most 1 wrong and 3 asked in vain")
 	}

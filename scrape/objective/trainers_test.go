@@ -44,6 +44,7 @@ func TestTrainersLeaveNoDoubt(t *testing.T) {
 				b.WriteString(strings.NewReplacer("{e}", fmt.Sprint(e+1), "{t}", fmt.Sprint(v[0]), "{l}", fmt.Sprint(v[1]), "{a}", fmt.Sprint(v[2])).Replace(c.lines) + "\n")
 			}
 			trials = append(trials, Trial{Index: int64(i), Recorded: recorded(t, c.metric, goal, b.String(), ""), Text: b.String()})
+			trials[i].Restarts = restarts(c.metric, b.String(), "")
 		}
 		if list := Candidates(c.metric, goal, trials); list != nil {
 			t.Errorf("%s in %q is in doubt: %+v", c.metric, c.lines, list)

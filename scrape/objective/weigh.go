@@ -227,6 +227,7 @@ type Trial struct {
 	Text     string  // what the trial printed
 	Legacy   bool    // see [scrape.Rule]
 	IsCut    bool    // Text lacks the middle of the output
+	Restarts bool    // the epochs or steps of the recorded values begin again
 
 	training string // Text without the final values
 }
@@ -245,9 +246,13 @@ func (t Trial) hidesResult() bool {
 }
 
 // Candidates returns the printed numbers that could be the objective, most likely first, if the choice among them changes the
-// best trial. It returns nil if the most likely reading and the recorded values agree on the best trial, unless that reading is a running total.
+// best trial. It returns nil if the most likely reading and the recorded values agree on the best trial, unless that reading is a running total,
+// or the recorded values may not be one curve.
 func Candidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Reading {
-	return findCandidates(metric, goal, trials, false)
+	if list := findCandidates(metric, goal, trials, false); len(list) > 0 || len(trials) == 0 {
+		return list
+	}
+	return lastOrBest(metric, goal, trials)
 }
 
 // InputCandidates is [Candidates] for an input of an expression. Two values of a table or a document that have the same best trial can
@@ -325,11 +330,8 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 			list = append(list, r)
 		}
 	}
-	own := sweeps.Reading{Recorded: true, Trial: -1, Value: recorded[0]}
-	if now != "" {
-		best := []rune(now)[0]
-		own.Trial, own.Value = trials[best].Index, recorded[best]
-	}
+	own := winningReading(trials, recorded, goal)
+	own.Recorded = true
 	switch {
 	case isCurve && !byValue && !isTotal && !outcomes[0].best.mean && now != "":
 		list = withCurveFirst(own, list, most)
@@ -424,36 +426,20 @@ func (r *reading) show(trials []Trial, goal sweeps.Goal, exact bool) (shown swee
 		if !isExact && (exact || !isCloser) {
 			continue
 		}
-		shown, values = sweeps.Reading{Read: read, Last: found.last && found.winner != "", Mean: r.mean, Trial: -1, Value: found.values[0]}, found.values
-		if found.winner != "" {
-			best := []rune(found.winner)[0]
-			shown.Trial, shown.Value = trials[best].Index, found.values[best]
-		}
+		shown, values = winningReading(trials, found.values, goal), found.values
+		shown.Read, shown.Mean = read, r.mean
+		shown.Last = found.last && found.winner != ""
 		if isExact {
 			break
 		}
 	}
-	if shown.Mean {
-		shown = asRecorded(shown, trials, goal)
-	}
-	return shown, values
-}
-
-// asRecorded gives a mean the value that its entry in the sweep file would record, in which only the last value of each fold counts.
-func asRecorded(shown sweeps.Reading, trials []Trial, goal sweeps.Goal) sweeps.Reading {
-	rules := []scrape.Rule{{Name: "mean", Pattern: sweeps.LinePattern(shown.Read), Mean: true}}
-	values := slices.Repeat([]float64{math.NaN()}, len(trials))
-	for i, t := range trials {
-		if points, _, err := scrape.ReadAll(rules, strings.NewReader(t.Text), strings.NewReader("")); err == nil && len(points) > 0 {
-			values[i] = points[len(points)-1].Value
+	if shown.Mean { // in what its entry would record, only the last value of each fold counts
+		means := lastValues(scrape.Rule{Name: "mean", Pattern: sweeps.LinePattern(shown.Read), Mean: true}, trials)
+		if best := winningReading(trials, means, goal); !math.IsNaN(best.Value) {
+			shown.Trial, shown.Value = best.Trial, best.Value
 		}
 	}
-	if best := []rune(winners(values, goal)); len(best) > 0 {
-		shown.Trial, shown.Value = trials[best[0]].Index, values[best[0]]
-	} else if !math.IsNaN(values[0]) {
-		shown.Trial, shown.Value = -1, values[0]
-	}
-	return shown
+	return shown, values
 }
 
 // seriesOf returns what a user-written line finds in each trial.

@@ -200,7 +200,7 @@ func (p *Pruner) take(t *training, point sweeps.Point) bool {
 	if t.result = point.Result; t.result || t.reported > 0 && Repeats(point, t.last) {
 		return false
 	}
-	if t.reported > 0 && !p.counts && beginsCurve(point, t.last) {
+	if t.reported > 0 && !p.counts && BeginsCurve(point, t.last) {
 		t.curve, t.origin = t.curve+1, 0
 		if before := t.last.Progress(); point.Progress() > before {
 			t.origin = before
@@ -218,8 +218,8 @@ func (p *Pruner) take(t *training, point sweeps.Point) bool {
 	return true
 }
 
-// beginsCurve reports whether the progress goes back at a point. Some scripts count the steps of each epoch from the beginning.
-func beginsCurve(point, previous sweeps.Point) bool {
+// BeginsCurve reports whether the progress goes back at a point. Some scripts count the steps of each epoch from the beginning.
+func BeginsCurve(point, previous sweeps.Point) bool {
 	if point.LineEpoch > 0 && previous.LineEpoch > 0 && point.LineEpoch != previous.LineEpoch {
 		return point.LineEpoch < previous.LineEpoch
 	}

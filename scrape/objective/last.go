@@ -1,0 +1,72 @@
+package objective
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"swath/internal/lazyregexp"
+	"swath/scrape"
+	"swath/sweeps"
+)
+
+var (
+	epochLabel = lazyregexp.New(`(?i)\bepoch\W+\d`)
+	stepLabel  = lazyregexp.New(`(?i)\b(step|iter|iteration)\W+\d`)
+	meanLabel  = lazyregexp.New(`(?i)(\b|_)(mean|avg|average)(\b|_)`)
+)
+
+// maxFolds is the length up to which a series without steps may be one of folds. A longer one is a curve.
+const maxFolds = 10
+
+// lastOrBest returns the last and the best values as candidates if the recorded values may not be one curve, so that the best one is luck.
+func lastOrBest(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Reading {
+	var recorded []float64
+	for _, t := range trials {
+		recorded = append(recorded, t.Recorded)
+	}
+	best := winningReading(trials, recorded, goal)
+	winner := max(0, slices.IndexFunc(trials, func(t Trial) bool { return t.Index == best.Trial }))
+	own, sources := read([]string{metric}, goal, trials[winner])
+	source := sources[metric]
+	line := source.First.Line
+	// Steps below an epoch's title may be counted within that epoch.
+	isWithinEpoch := stepLabel().MatchString(line) && !epochLabel().MatchString(line) && epochLabel().MatchString(trials[winner].Text)
+	restarts := !isWithinEpoch && slices.ContainsFunc(trials, func(t Trial) bool { return t.Restarts })
+	hasSteps := source.Stepped || source.Step > 0 || source.Reached > 0
+	mayBeFolds := !hasSteps && source.Values > 1 && source.Values <= maxFolds
+	if !restarts && !mayBeFolds {
+		return nil
+	}
+	values := lastValues(scrape.Rule{Name: metric, Last: true, Unit: source.Unit}, trials)
+	last := winningReading(trials, values, goal)
+	changesWinner := best.Trial >= 0 && goal.Better(last.Value, values[winner])
+	// The best mean of the folds so far is a wrong score, even if it belongs to the right trial.
+	isPartialMean := meanLabel().MatchString(line) && goal.Better(own[0], values[winner])
+	if !restarts && !changesWinner && !isPartialMean {
+		return nil
+	}
+	last.Last, last.Curve = true, true
+	best.Recorded, best.Curve = true, true
+	last.Chance, best.Chance = 0.5, 0.5
+	return []sweeps.Reading{last, best}
+}
+
+// lastValues returns the last value that a rule records in each trial, or NaN.
+func lastValues(rule scrape.Rule, trials []Trial) []float64 {
+	values := slices.Repeat([]float64{math.NaN()}, len(trials))
+	for i, t := range trials {
+		if points, _, err := scrape.ReadAll([]scrape.Rule{rule}, strings.NewReader(t.Text), strings.NewReader("")); err == nil && len(points) > 0 {
+			values[i] = points[len(points)-1].Value
+		}
+	}
+	return values
+}
+
+// winningReading returns a reading with the best of the trials' values, and with its trial unless all are equal.
+func winningReading(trials []Trial, values []float64, goal sweeps.Goal) sweeps.Reading {
+	if best := []rune(winners(values, goal)); len(best) > 0 {
+		return sweeps.Reading{Trial: trials[best[0]].Index, Value: values[best[0]]}
+	}
+	return sweeps.Reading{Trial: -1, Value: values[0]}
+}

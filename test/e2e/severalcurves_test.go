@@ -1,0 +1,56 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+func TestSeveralCurvesAreInDoubt(t *testing.T) {
+	t.Parallel()
+	const runs = `for top in 9 5; do for e in 1 2 3; do v=0.$((top - $1))$e; `
+	for name, c := range map[string]struct{ script, last string }{
+		"epochs":            {runs + `echo "epoch=$e acc=$v"; done; done`, "s/0: acc 0.43"},
+		"titles":            {runs + `echo "Epoch $e/3"; echo "acc: $v"; done; done`, "s/0: acc 0.43"},
+		"fractional epochs": {runs + `echo "{'acc': $v, 'epoch': $e.5}"; done; done`, "s/0: acc 0.43"},
+		"long output":       {runs + `echo "epoch=$e acc=$v"; [ $top$e = 53 ] || yes working | head -9000; done; done`, "s/0: acc 0.43"},
+		"no steps":          {`echo acc=0.$((9 - $1)); echo acc=0.$1`, "s/1: acc 0.2"},
+		"running mean":      {`echo mean acc=0.$((9 - $1)); echo mean acc=0.$((5 - $1))`, "s/0: acc 0.4"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run, swath := scripted(t, c.script, accOfTwo)
+			run.Stdout(t, "best trial: 0").Stderr(t, "may not be one curve", "metrics: [{name: acc, last: true}]", "role: average")
+			swath("status", "s", "--json").Stdout(t, `"in_doubt":true`)
+			file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\n"+accOfTwo+"metrics: [{name: acc, last: true}]\n")
+			swath("reread", "s", "--metrics", file).Want(t, 0)
+			wantNoWarning(t, swath("best", "s").Stdout(t, c.last))
+			for _, rule := range []string{"last: false", "mean: true"} {
+				run, _ = scripted(t, c.script, accOfTwo+"metrics: [{name: acc, "+rule+"}]\n")
+				wantNoWarning(t, run)
+			}
+		})
+	}
+}
+
+func TestOneCurveIsNotInDoubt(t *testing.T) {
+	t.Parallel()
+	for name, script := range map[string]string{
+		"same winner":         `echo acc=0.9$1; echo acc=0.$1`,
+		"both streams":        `for e in 1 2 3; do echo "epoch=$e acc=0.$1$e"; echo "epoch=$e acc=0.$1$e" >&2; done`,
+		"steps of an epoch":   `for e in 1 2; do for s in 1 2 3; do echo "epoch=$e step=$s acc=0.$1$e$s"; done; done`,
+		"steps below a title": `for e in 1 2; do echo "Epoch $e"; for s in 1 2 3; do echo "step=$s acc=0.$1$e$s"; done; done`,
+		"best epoch again":    `for e in 1 2 3 2; do echo "epoch=$e acc=0.$1$((9 - e % 2))"; done`,
+		"resumption": `for e in $(seq $SWATH_ATTEMPT 4); do echo "Epoch $e/4 acc=0.$1$e"; done
+echo weights >"$SWATH_CHECKPOINT_DIR/model"; echo '{"step": 4, "checkpoint": "model"}' >>"$SWATH_REPORT"; [ $SWATH_ATTEMPT = 2 ]`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, swath := scripted(t, script, accOfTwo+"retries: 1\n")
+			if status := swath("status", "s", "--json").Want(t, 0).Out; strings.Contains(status, "in_doubt") {
+				t.Errorf("the winner is in doubt: %s", status)
+			}
+		})
+	}
+}
