@@ -15,7 +15,6 @@ import (
 
 	"swath/scrape"
 	"swath/sweeps"
-	"swath/sweeps/search"
 )
 
 // recorded returns the best value that swath records while a program prints a text; NaN if it finds none.
@@ -39,8 +38,8 @@ func restarts(metric, stdout, stderr string) bool {
 	points, _, _ := scrape.ReadAll([]scrape.Rule{{Name: metric}}, strings.NewReader(stdout), strings.NewReader(stderr))
 	var previous sweeps.Point
 	for _, p := range points {
-		point := sweeps.Point{Step: p.Step, Rewound: p.Rewound, HasEpoch: p.HasEpoch, Epoch: p.Epoch, LineEpoch: p.LineEpoch}
-		if search.BeginsCurve(point, previous) {
+		point := sweeps.Point{Step: p.Step, HasEpoch: p.HasEpoch, Epoch: p.Epoch}
+		if p.Rewound || point.Progress() < previous.Progress() {
 			return true
 		}
 		previous = point
