@@ -301,14 +301,28 @@ func announces(line string) bool {
 	return false
 }
 
-// isAnnouncement reports whether a value only repeats the previous one: test loss 0.84 is the best so far. Such words mean nothing
-// if the ordinary lines of the series have them as well.
+// isAnnouncement reports whether a value only repeats the previous one at the same step. Without a step, words must say so: test
+// loss 0.84 is the best so far. They mean nothing if the ordinary lines of the series have them as well.
 func (s *Source) isAnnouncement(v *Value) bool {
 	if s.Values == 0 || s.Kind < Whole || v.Kind < Whole || v.matched || v.Step.Says != nothing && v.Step.N != s.Step {
 		return false
 	}
 	last, number := math.Float64frombits(s.Shown.Last), inUnit(v.Number, v.Unit, s.Unit)
-	return (roundsTo(last, number) || roundsTo(number, last)) && announces(v.Line) && !announces(s.First.Line)
+	if !roundsTo(last, number) && !roundsTo(number, last) {
+		return false
+	}
+	hasStep := v.stage.isKnown() || v.Step.Says != nothing
+	atSameStep := hasStep && v.stage == s.Pace.Stage
+	if atSameStep && v.canBeFinal() && v.Kind <= s.Kind {
+		// The same line may be another evaluation within the epoch, unless it has the step itself.
+		line := []byte(v.place().Line)
+		hasOwnStep := mayHaveEpoch(line) || v.Step.Says > told
+		isPrintedTwice := hasOwnStep && number == last && !s.Pace.Resumed // a resumed script shows in this way where it continues
+		if isPrintedTwice || hashLetters(line) != hashLetters([]byte(s.First.Line)) {
+			return true
+		}
+	}
+	return announces(v.Line) && !announces(s.First.Line)
 }
 
 // order compares how much a value is worth with a kind and a form. The form matters only between values of one kind.

@@ -1,6 +1,7 @@
 package scrape
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -26,6 +27,10 @@ type pace struct {
 	// Current counts the values since the training last advanced, and Most is the largest such count before that.
 	Current int `json:"current,omitempty"`
 	Most    int `json:"most,omitempty"`
+	// Interval is how far the training advanced before the last value. Trails says that the first value came before any step, so that
+	// the script may print each step after its value.
+	Interval float64 `json:"interval,omitempty"`
+	Trails   bool    `json:"trails,omitempty"`
 	// Overflowed says that too many values have waited, so that none waits until the training advances.
 	Overflowed bool `json:"overflowed,omitempty"`
 	// TestsAlways says that the word "test" also announces the points of the curve.
@@ -41,6 +46,8 @@ type waiting struct {
 	Kind   Kind    `json:"kind"`
 	IsTest bool    `json:"test,omitempty"`
 	Epoch  float64 `json:"epoch,omitempty"` // of its stage
+	// MayBeValidation says that a test score's step lacks a value without it.
+	MayBeValidation bool `json:"may_be_validation,omitempty"`
 }
 
 // appendPoints appends the points that a value adds to the series of a source, after those that have waited for it.
@@ -57,7 +64,9 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 		p = s.Pace
 	}
 	inherited := p.Resumed
-	announced := v.stage.Test != 0 && v.stage.Test != p.Stage.Test
+	// A value that comes at the curve's own interval is the validation score, whatever a line near it says about a test.
+	isDue := p.Interval > 0 && p.distanceTo(v) == p.Interval && !p.Trails
+	announced := v.stage.Test != 0 && v.stage.Test != p.Stage.Test && (p.TestsAlways || !isDue)
 	isTest, isExtra := announced && !p.TestsAlways, p.count(v, math.Float64frombits(s.Shown.Last))
 	room := maxWaiting
 	if p.Most == 0 && !announced { // a training of one epoch may have several evaluations
@@ -66,7 +75,7 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 	diverged := math.IsNaN(v.Number) || math.IsInf(v.Number, 0)
 	isValidation := !announced && len(p.Waiting) == 0 && isFinalValidation(v.Line)
 	if continues && (isExtra || isTest) && len(p.Waiting) < room && !diverged && !isValidation {
-		p.Waiting = append(slices.Clip(p.Waiting), waiting{v.summary(), v.Kind, isTest, v.stage.Epoch})
+		p.Waiting = append(slices.Clip(p.Waiting), waiting{v.summary(), v.Kind, isTest, v.stage.Epoch, !isExtra && p.Current <= p.Most})
 		s.Pace = p
 		return points
 	}
@@ -118,6 +127,10 @@ func (p *pace) count(v *Value, last float64) (isExtra bool) {
 	if retraces && !advanced {
 		p.Waiting = nil // the script prints them again
 	}
+	if advanced && hadStep {
+		p.Interval = p.distanceTo(v)
+	}
+	p.Trails = p.Trails || !hasStep
 	if advanced || retraces {
 		if hadStep {
 			p.Most = max(p.Most, p.Current)
@@ -127,6 +140,11 @@ func (p *pace) count(v *Value, last float64) (isExtra bool) {
 	p.Current++
 	p.Stage, p.Step, p.Resumed = now, v.Step, false
 	return !p.Overflowed && (p.Most > 0 || now.Epoch > 0) && p.Current > max(p.Most, 1)
+}
+
+// distanceTo returns how many epochs, or else steps, the training has advanced between the last value and v.
+func (p *pace) distanceTo(v *Value) float64 {
+	return cmp.Or(v.stage.Epoch-p.Stage.Epoch, float64(v.stage.Step-p.Stage.Step), float64(v.Step.N-p.Step.N))
 }
 
 // inherited returns the pace for an attempt that resumes. A longer run does not have the final values at that place. Only in an
@@ -177,6 +195,9 @@ func (s Source) Finals(metric string) (finals []Final) {
 	}
 	for _, w := range after {
 		p := protocol.Point{Metric: finalPrefix + metric, Step: s.Step, Value: inUnit(math.Float64frombits(w.Bits), w.Unit, s.Unit)}
+		if w.MayBeValidation { // the results say if a final value would choose another winner
+			finals = append(finals, Final{p, w.Place})
+		}
 		if w.IsTest {
 			p.Metric = testPrefix + metric
 		}

@@ -43,7 +43,7 @@ func (c *Choice) cross(points []protocol.Point, s *Source, v *Value) []protocol.
 	case len(other.Values) == maxWaiting, len(other.Values) > 0 && v.stage.isAfter(other.Stage):
 		s.Crossing = crossing{Many: true}
 	case !math.IsNaN(v.Number):
-		w := waiting{v.summary(), v.Kind, v.stage.Test != 0 || v.Kind == Test, v.stage.Epoch}
+		w := waiting{v.summary(), v.Kind, v.stage.Test != 0 || v.Kind == Test, v.stage.Epoch, false}
 		s.Crossing = crossing{Values: append(slices.Clip(other.Values), w), Stage: v.stage}
 	}
 	return points
