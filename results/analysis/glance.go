@@ -72,7 +72,7 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []re
 			add(part, part.ranking.winner().summary(own, c.file), c.namer.describe(part.rows[0].Params, separate, c.Configurations))
 		}
 	}
-	return slices.Concat(lines, c.TestLines()), append(notes, c.noteLines(c.remarks)...)
+	return slices.Concat(lines, c.ScoreLines(b.String())), append(notes, c.noteLines(c.remarks)...)
 }
 
 // whyNoWinner returns the text that replaces the best trial; empty if there is one, or one that comes closest.
@@ -145,14 +145,20 @@ func (c *Conclusion) bestLines(objective string, summary results.Summary, names 
 	return lines
 }
 
-// TestLines returns the test scores of the winners. Of many winners, only the first gets a line.
-func (c *Conclusion) TestLines() (lines []Line) {
+// ScoreLines returns the test scores of the winners, and their other single scores unless the text above has them.
+func (c *Conclusion) ScoreLines(above string) []Line {
+	isNewScore := func(o OtherMetric) bool { return o.isFinalScore() && !strings.Contains(above, o.Label+" "+o.Text) }
+	return slices.Concat(c.metricLines("test", OtherMetric.isTestScore), c.metricLines("final", isNewScore))
+}
+
+// metricLines returns a line with some metrics for each winner. Of many winners, only the first gets one.
+func (c *Conclusion) metricLines(label string, wanted func(OtherMetric) bool) (lines []Line) {
 	winners := c.Each()
 	if len(winners) > mostBestTrials {
 		winners = winners[:1]
 	}
 	for _, part := range winners {
-		text := plural.Few(part.othersWhere(OtherMetric.isTestScore), mostScores+1)
+		text := plural.Few(part.othersWhere(wanted), mostScores+1)
 		if text == "" {
 			continue
 		}
@@ -162,7 +168,7 @@ func (c *Conclusion) TestLines() (lines []Line) {
 		if len(part.reported.trials) > 1 {
 			text += " (mean over " + part.over() + ")"
 		}
-		lines = append(lines, Line{"test", text})
+		lines = append(lines, Line{label, text})
 	}
 	return lines
 }

@@ -148,6 +148,12 @@ func (c *Conclusion) OtherNames() (names []string) {
 func (o OtherMetric) isMeasured() bool  { return o.Kind.IsMeasured() }
 func (o OtherMetric) isTestScore() bool { return o.isMeasured() && o.OnTest }
 
+// isFinalScore reports whether the metric was measured once, and is neither a test score nor a speed.
+func (o OtherMetric) isFinalScore() bool {
+	isSpeed := sweeps.IsSpeed(o.Metric) || strings.Contains(strings.ToLower(o.Metric), "latency") // elsewhere, latency ranks as a goal
+	return o.Kind == sweeps.MetricScore && !o.OnTest && !isSpeed && !sweeps.LooksLikeSetting(o.Metric, float64(o.Mean))
+}
+
 // isOtherScore reports whether the metric is worth a place beside the objective.
 func (o OtherMetric) isOtherScore() bool {
 	return o.isMeasured() && !o.isTestScore() && sweeps.Relevance(o.Metric) > 0

@@ -61,8 +61,8 @@ func (s *Sweep) card() (t Table) {
 		}
 	}
 	add("Best trial", fmt.Sprintf("%s/%d", s.Name, best.Index))
-	for _, line := range c.TestLines() {
-		add("Test", line.Text)
+	for _, line := range c.ScoreLines("") {
+		add(strings.ToUpper(line.Label[:1])+line.Label[1:], line.Text)
 	}
 	add("Model", strings.Join(s.Model, ", "))
 	add("Notes", append([]string{c.Remarks()}, c.MainNotes()...)...)

@@ -129,3 +129,19 @@ func checkEnding(t *testing.T, kind, ending string, rows, winners int) {
 		}
 	}
 }
+
+func TestEndingHasTheScoresAfterTheTraining(t *testing.T) {
+	t.Parallel()
+	file := harness.Write(t, "s.yaml", `method: grid
+metric: {name: val_acc, goal: maximize}
+parameters: {x: {values: [1, 2]}}
+command:
+  - sh
+  - -c
+  - |
+    echo "temperature: 0.5"
+    for e in 1 2 3; do echo "epoch=$e val_loss=0.$((9-e)) val_acc=0.$e$x"; done
+    printf '%s\n' "Held-out F1: 0.8$x" "Winkler: 3.$x" "samples_per_second: 33.$x" "lr: 0.001" "num_params: 1234"
+`)
+	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Stdout(t, "\nfinal:      held-out_f1 0.82, winkler 3.2\n")
+}
