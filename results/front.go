@@ -41,12 +41,19 @@ func newFront(names string, a *Answer) (*front, error) {
 			return nil, invalidf("--pareto: %s is %s, not a number%s", k.field.name, k.field.kind, k.field.note)
 		}
 		metric := k.field.metric()
-		goal := cmp.Or(a.objectives.Goals[metric], sweeps.InferGoal(metric), sweeps.Minimize)
+		goal := a.objectives.Goals[metric]
+		if isDeviation := strings.Contains(metric, "std"); !isDeviation {
+			goal = cmp.Or(goal, sweeps.InferGoal(metric))
+		}
 		if k.descending {
 			goal = sweeps.Maximize
 		}
 		k.descending = goal == sweeps.Maximize
-		directions = append(directions, string(goal)+"s "+k.field.name)
+		direction := string(cmp.Or(goal, sweeps.Minimize)) + "s " + k.field.name
+		if goal == "" && metric != "" {
+			direction += " (write -" + k.field.name + " to maximize it)"
+		}
+		directions = append(directions, direction)
 		f.keys = append(f.keys, k)
 	}
 	if len(f.keys) < 2 {

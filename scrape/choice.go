@@ -313,7 +313,9 @@ func (s *Source) isAnnouncement(v *Value) bool {
 	}
 	hasStep := v.stage.isKnown() || v.Step.Says != nothing
 	atSameStep := hasStep && v.stage == s.Pace.Stage
-	if atSameStep && v.canBeFinal() && v.Kind <= s.Kind {
+	firstWord, _, _ := strings.Cut(v.Line, " ")
+	addsDigits := strings.Contains(firstWord, "=") && !roundsTo(last, number) // as a line that is printed for swath
+	if atSameStep && !addsDigits && v.canBeFinal() && v.Kind <= s.Kind {
 		// The same line may be another evaluation within the epoch, unless it has the step itself.
 		line := []byte(v.place().Line)
 		hasOwnStep := mayHaveEpoch(line) || v.Step.Says > told

@@ -1,7 +1,6 @@
 package scrape
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -27,10 +26,6 @@ type pace struct {
 	// Current counts the values since the training last advanced, and Most is the largest such count before that.
 	Current int `json:"current,omitempty"`
 	Most    int `json:"most,omitempty"`
-	// Interval is how far the training advanced before the last value. Trails says that the first value came before any step, so that
-	// the script may print each step after its value.
-	Interval float64 `json:"interval,omitempty"`
-	Trails   bool    `json:"trails,omitempty"`
 	// Overflowed says that too many values have waited, so that none waits until the training advances.
 	Overflowed bool `json:"overflowed,omitempty"`
 	// TestsAlways says that the word "test" also announces the points of the curve.
@@ -46,7 +41,7 @@ type waiting struct {
 	Kind   Kind    `json:"kind"`
 	IsTest bool    `json:"test,omitempty"`
 	Epoch  float64 `json:"epoch,omitempty"` // of its stage
-	// MayBeValidation says that a test score's step lacks a value without it.
+	// MayBeValidation says that a test score's step lacks a value without it, so that only a word has set it aside.
 	MayBeValidation bool `json:"may_be_validation,omitempty"`
 }
 
@@ -64,9 +59,7 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 		p = s.Pace
 	}
 	inherited := p.Resumed
-	// A value that comes at the curve's own interval is the validation score, whatever a line near it says about a test.
-	isDue := p.Interval > 0 && p.distanceTo(v) == p.Interval && !p.Trails
-	announced := v.stage.Test != 0 && v.stage.Test != p.Stage.Test && (p.TestsAlways || !isDue)
+	announced := v.stage.Test != 0 && v.stage.Test != p.Stage.Test
 	isTest, isExtra := announced && !p.TestsAlways, p.count(v, math.Float64frombits(s.Shown.Last))
 	room := maxWaiting
 	if p.Most == 0 && !announced { // a training of one epoch may have several evaluations
@@ -75,7 +68,7 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 	diverged := math.IsNaN(v.Number) || math.IsInf(v.Number, 0)
 	isValidation := !announced && len(p.Waiting) == 0 && isFinalValidation(v.Line)
 	if continues && (isExtra || isTest) && len(p.Waiting) < room && !diverged && !isValidation {
-		p.Waiting = append(slices.Clip(p.Waiting), waiting{v.summary(), v.Kind, isTest, v.stage.Epoch, !isExtra && p.Current <= p.Most})
+		p.Waiting = append(slices.Clip(p.Waiting), waiting{v.summary(), v.Kind, isTest, v.stage.Epoch, !isExtra && p.Current <= max(p.Most, 1)})
 		s.Pace = p
 		return points
 	}
@@ -127,10 +120,6 @@ func (p *pace) count(v *Value, last float64) (isExtra bool) {
 	if retraces && !advanced {
 		p.Waiting = nil // the script prints them again
 	}
-	if advanced && hadStep {
-		p.Interval = p.distanceTo(v)
-	}
-	p.Trails = p.Trails || !hasStep
 	if advanced || retraces {
 		if hadStep {
 			p.Most = max(p.Most, p.Current)
@@ -140,11 +129,6 @@ func (p *pace) count(v *Value, last float64) (isExtra bool) {
 	p.Current++
 	p.Stage, p.Step, p.Resumed = now, v.Step, false
 	return !p.Overflowed && (p.Most > 0 || now.Epoch > 0) && p.Current > max(p.Most, 1)
-}
-
-// distanceTo returns how many epochs, or else steps, the training has advanced between the last value and v.
-func (p *pace) distanceTo(v *Value) float64 {
-	return cmp.Or(v.stage.Epoch-p.Stage.Epoch, float64(v.stage.Step-p.Stage.Step), float64(v.Step.N-p.Step.N))
 }
 
 // inherited returns the pace for an attempt that resumes. A longer run does not have the final values at that place. Only in an

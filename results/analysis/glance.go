@@ -72,7 +72,7 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []re
 			add(part, part.ranking.winner().summary(own, c.file), c.namer.describe(part.rows[0].Params, separate, c.Configurations))
 		}
 	}
-	return slices.Concat(lines, c.ScoreLines(b.String())), append(notes, c.noteLines(c.remarks)...)
+	return slices.Concat(lines, c.ScoreLines(FormatLines(lines))), append(notes, c.noteLines(c.remarks)...)
 }
 
 // whyNoWinner returns the text that replaces the best trial; empty if there is one, or one that comes closest.

@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	epochLabel = lazyregexp.New(`(?i)\bepoch\W+\d`)
+	epochLabel = lazyregexp.New(`(?i)\bepoch\W+\d+`)
 	stepLabel  = lazyregexp.New(`(?i)\b(step|iter|iteration)\W+\d`)
 	meanLabel  = lazyregexp.New(`(?i)(\b|_)(mean|avg|average)(\b|_)`)
 )
@@ -31,7 +31,9 @@ func lastOrBest(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Readin
 	source := sources[metric]
 	line := source.First.Line
 	// Steps below an epoch's title may be counted within that epoch.
-	isWithinEpoch := stepLabel().MatchString(line) && !epochLabel().MatchString(line) && epochLabel().MatchString(trials[winner].Text)
+	titles := slices.Compact(epochLabel().FindAllString(trials[winner].Text, -1))
+	hasOneRun := len(titles) > 0 && !slices.Contains(titles[1:], titles[0])
+	isWithinEpoch := hasOneRun && stepLabel().MatchString(line) && !epochLabel().MatchString(line)
 	restarts := !isWithinEpoch && slices.ContainsFunc(trials, func(t Trial) bool { return t.Restarts })
 	hasSteps := source.Stepped || source.Step > 0 || source.Reached > 0
 	mayBeFolds := !hasSteps && source.Values > 1 && source.Values <= maxFolds
@@ -50,6 +52,17 @@ func lastOrBest(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Readin
 	best.Recorded, best.Curve = true, true
 	last.Chance, best.Chance = 0.5, 0.5
 	return []sweeps.Reading{last, best}
+}
+
+// averagesEpochs reports whether a candidate is the mean of all epochs of several runs, which is the score of no model.
+func averagesEpochs(r sweeps.Reading, t Trial) bool {
+	if !r.Mean || !t.Restarts {
+		return false
+	}
+	rules := []scrape.Rule{{Name: "mean", Pattern: sweeps.LinePattern(r.Read), Mean: true}}
+	_, sources, _ := scrape.ReadAll(rules, strings.NewReader(t.Text), strings.NewReader("")) // the candidate's value came from this rule
+	source := sources["mean"]
+	return len(source.UnlabeledParts()) > 0
 }
 
 // lastValues returns the last value that a rule records in each trial, or NaN.

@@ -249,7 +249,10 @@ func (t Trial) hidesResult() bool {
 // best trial. It returns nil if the most likely reading and the recorded values agree on the best trial, unless that reading is a running total,
 // or the recorded values may not be one curve.
 func Candidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Reading {
-	if list := findCandidates(metric, goal, trials, false); len(list) > 0 || len(trials) == 0 {
+	if len(trials) == 0 {
+		return nil
+	}
+	if list := findCandidates(metric, goal, trials, false); len(list) > 0 && !averagesEpochs(list[0], trials[0]) {
 		return list
 	}
 	return lastOrBest(metric, goal, trials)

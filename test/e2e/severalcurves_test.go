@@ -15,6 +15,7 @@ func TestSeveralCurvesAreInDoubt(t *testing.T) {
 	for name, c := range map[string]struct{ script, last string }{
 		"epochs":            {runs + `echo "epoch=$e acc=$v"; done; done`, "s/0: acc 0.43"},
 		"titles":            {runs + `echo "Epoch $e/3"; echo "acc: $v"; done; done`, "s/0: acc 0.43"},
+		"titles and steps":  {runs + `echo "Epoch $e/3"; echo "step ${e}00 acc: $v"; done; done`, "s/0: acc 0.43"},
 		"fractional epochs": {runs + `echo "{'acc': $v, 'epoch': $e.5}"; done; done`, "s/0: acc 0.43"},
 		"long output":       {runs + `echo "epoch=$e acc=$v"; [ $top$e = 53 ] || yes working | head -9000; done; done`, "s/0: acc 0.43"},
 		"no steps":          {`echo acc=0.$((9 - $1)); echo acc=0.$1`, "s/1: acc 0.2"},
@@ -53,4 +54,11 @@ echo weights >"$SWATH_CHECKPOINT_DIR/model"; echo '{"step": 4, "checkpoint": "mo
 			}
 		})
 	}
+}
+
+func TestAWordDoesNotSilentlyRemoveTheLastValidation(t *testing.T) {
+	t.Parallel()
+	_, swath := scripted(t, `for e in 1 2 3; do echo "Epoch $e/4"; echo "val_acc: 0.$((5 - $1))$e"; done
+echo "Epoch 4/4"; echo "Evaluating on the test set"; echo "val_acc: 0.9$1"`, strings.Replace(accOfTwo, "acc", "val_acc", 1))
+	swath("best", "s").Stderr(t, "warning: trial 1 would win by final_val_acc")
 }
