@@ -35,7 +35,7 @@ func lastOrBest(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Readin
 	hasOneRun := len(titles) > 0 && !slices.Contains(titles[1:], titles[0])
 	isWithinEpoch := hasOneRun && stepLabel().MatchString(line) && !epochLabel().MatchString(line)
 	restarts := !isWithinEpoch && slices.ContainsFunc(trials, func(t Trial) bool { return t.Restarts })
-	hasSteps := source.Stepped || source.Step > 0 || source.Reached > 0
+	hasSteps := source.Stepped || source.Step > 0 || source.Reached > 0 || source.Pace.Most > 0
 	mayBeFolds := !hasSteps && source.Values > 1 && source.Values <= maxFolds
 	if !restarts && !mayBeFolds {
 		return nil

@@ -39,11 +39,12 @@ func TestSeveralCurvesAreInDoubt(t *testing.T) {
 func TestOneCurveIsNotInDoubt(t *testing.T) {
 	t.Parallel()
 	for name, script := range map[string]string{
-		"same winner":         `echo acc=0.9$1; echo acc=0.$1`,
-		"both streams":        `for e in 1 2 3; do echo "epoch=$e acc=0.$1$e"; echo "epoch=$e acc=0.$1$e" >&2; done`,
-		"steps of an epoch":   `for e in 1 2; do for s in 1 2 3; do echo "epoch=$e step=$s acc=0.$1$e$s"; done; done`,
-		"steps below a title": `for e in 1 2; do echo "Epoch $e"; for s in 1 2 3; do echo "step=$s acc=0.$1$e$s"; done; done`,
-		"best epoch again":    `for e in 1 2 3 2; do echo "epoch=$e acc=0.$1$((9 - e % 2))"; done`,
+		"same winner":          `echo acc=0.9$1; echo acc=0.$1`,
+		"both streams":         `for e in 1 2 3; do echo "epoch=$e acc=0.$1$e"; echo "epoch=$e acc=0.$1$e" >&2; done`,
+		"steps of an epoch":    `for e in 1 2; do for s in 1 2 3; do echo "epoch=$e step=$s acc=0.$1$e$s"; done; done`,
+		"steps below a title":  `for e in 1 2; do echo "Epoch $e"; for s in 1 2 3; do echo "step=$s acc=0.$1$e$s"; done; done`,
+		"steps on other lines": `for s in 1 2; do echo "step ${s}00"; echo "acc: 0.$((9 - $1))$s"; done; echo "step 300"; echo "acc: 0.$1"`,
+		"best epoch again":     `for e in 1 2 3 2; do echo "epoch=$e acc=0.$1$((9 - e % 2))"; done`,
 		"resumption": `for e in $(seq $SWATH_ATTEMPT 4); do echo "Epoch $e/4 acc=0.$1$e"; done
 echo weights >"$SWATH_CHECKPOINT_DIR/model"; echo '{"step": 4, "checkpoint": "model"}' >>"$SWATH_REPORT"; [ $SWATH_ATTEMPT = 2 ]`,
 	} {
