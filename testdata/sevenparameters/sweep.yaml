@@ -1,0 +1,26 @@
+# A realistic search for the tests of tables, figures and advice. It is deterministic on one slot:
+#
+#   swath run sweep.yaml --slots 1                                # exits with 1: some trials fail
+#   swath extend finetune --best 2 epochs=6 --fresh --slots 1     # adds an option that the search lacks
+#
+# - learning_rate decides the result, and its optimum, 0.003, is above its range.
+# - sgd_momentum is conditional.
+# - Trials with batch_size=128 and hidden_size=512 run out of memory.
+# - The other trials with hidden_size=512 violate the constraint.
+name: finetune
+method: bayes
+seed: 2
+run_cap: 40
+metric: {name: val_acc, goal: maximize}
+program: train.sh
+command: [sh, "${program}", "${args_no_hyphens}"]
+parameters:
+  attention_dropout: {min: 0.0, max: 0.3}
+  batch_size: {values: [32, 128]}
+  hidden_size: {values: [128, 256, 512]}
+  learning_rate: {min: 1.0e-5, max: 1.0e-3, distribution: log_uniform_values}
+  optimizer: {values: [adamw, sgd]}
+  sgd_momentum: {min: 0.5, max: 0.99, when: optimizer == "sgd"}
+  weight_decay: {min: 1.0e-4, max: 1.0e-1, distribution: log_uniform_values}
+constraints:
+  - metrics.latency_ms <= 20
