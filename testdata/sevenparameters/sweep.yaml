@@ -1,19 +1,19 @@
 # A realistic search for the tests of tables, figures and advice. It is deterministic on one slot:
 #
-#   swath run sweep.yaml --slots 1                                # exits with 1: some trials fail
-#   swath extend finetune --best 2 epochs=6 --fresh --slots 1     # adds an option that the search lacks
+#   swath run sweep.yaml --slots 1
+#   swath extend finetune/best finetune/11 ensemble_size=2 --fresh --slots 1
 #
 # - learning_rate decides the result, and its optimum, 0.003, is above its range.
 # - sgd_momentum is conditional.
-# - Trials with batch_size=128 and hidden_size=512 run out of memory.
-# - The other trials with hidden_size=512 violate the constraint.
+# - Six trials have batch_size=128 and hidden_size=512, and fail. So both commands exit with 1.
+# - The extension sets an option that the search lacks. With it, the best trial violates the constraint.
 name: finetune
 method: bayes
 seed: 2
 run_cap: 40
 metric: {name: val_acc, goal: maximize}
-program: train.sh
-command: [sh, "${program}", "${args_no_hyphens}"]
+program: train.py
+command: [python3, "${program}", "${args}"]
 parameters:
   attention_dropout: {min: 0.0, max: 0.3}
   batch_size: {values: [32, 128]}
