@@ -15,6 +15,8 @@ type functionSummary struct {
 	Reread  []string `json:"reread"`
 	Resumed []string `json:"resumed"`
 	Changed []string `json:"changed"`
+	// Overwritten were both truncated and read by the trial's own process.
+	Overwritten []string `json:"overwritten"`
 	// Packages describes the imported packages whose versions are not the caller's.
 	Packages     []string `json:"packages"`
 	NoLoggers    bool     `json:"no_loggers"` // the trial cannot have written TensorBoard files

@@ -45,6 +45,7 @@ func (at *attempt) sharedFiles(out sweeps.Outcome, function *functionSummary) (h
 	}
 	if function != nil {
 		at.watched.Wrote(slices.Concat(function.Reread, function.Resumed))
+		at.watched.RecordOverwrites(function.Overwritten)
 	}
 	c := at.watched.Collision(out.OK())
 	if c == nil {

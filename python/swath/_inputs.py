@@ -139,6 +139,7 @@ class Watch:
         self._named = {path: _stamp(path) for path in map(os.path.abspath, named) if self._is_tracked(path)}
         self._read: dict[str, list[int] | None] = {}  # as each file was when it was first read
         self._written: set[str] = set()
+        self._truncated: set[str] = set()
         self.may_log = False  # TensorBoard files, for all that the events show
         self._active = True
         sys.addaudithook(self._audit)
@@ -159,6 +160,8 @@ class Watch:
             self.may_log |= ".tfevents." in path
             if len(self._written) < MAX_FILES and self._is_tracked(path):
                 self._written.add(path)
+                if event == "open" and args[2] & os.O_TRUNC:
+                    self._truncated.add(path)
         elif event == "sqlite3.connect":  # it may read or write
             if self._is_tracked(path):
                 self._named.setdefault(path, _stamp(path))
@@ -179,11 +182,12 @@ class Watch:
         """Stop observing, and add to the function's list if `records`. Return files by what happened to them.
 
         `reread` were written during the trial and then read, `resumed` were read and then written, and `changed` are
-        not as earlier trials read them.
+        not as earlier trials read them. `overwritten` were both truncated and read by this process.
         """
         self._active = False
         known, outputs = _recorded(self._folder)
         found: dict[str, list[str]] = {"reread": [], "resumed": [], "changed": []}
+        found["overwritten"] = sorted(self._truncated.intersection(self._read))
         entries: list[dict[str, Any]] = []
         for path in sorted({*self._named, *self._read, *self._written}):
             now, before = _stamp(path), self._read.get(path, self._named.get(path))

@@ -86,6 +86,8 @@ type file struct {
 	crowded  bool        // several trials were running at a write
 	replaced bool        // a write changed the content, instead of adding to it
 	unread   bool        // its access time was set back after the last write
+	// samples counts the writes whose content was read before the next write began, and overwrites those that trials have reported.
+	samples, overwrites int
 	// These trials were running at the first write, at any write, and at all writes.
 	first, any, all trialSet
 }
@@ -176,6 +178,23 @@ func (t *Trial) Wrote(paths []string) {
 		f := w.files[path]
 		f.replaced = f.replaced || f.writes > 0 && !f.any[t.key]
 		f.noteWrite(trialSet{t.key: true})
+	}
+}
+
+// RecordOverwrites records files that the trial has certainly overwritten. Writes in the same instant are seen as one, so if a
+// version was never sampled, it counts as different.
+func (t *Trial) RecordOverwrites(paths []string) {
+	if t == nil {
+		return
+	}
+	w := t.watcher
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, path := range paths {
+		if f := w.files[path]; f != nil && f.crowded {
+			f.overwrites++
+			f.replaced = f.replaced || f.overwrites > max(1, f.samples)
+		}
 	}
 }
 
@@ -313,6 +332,9 @@ func (w *Watcher) update(path string) {
 		}
 	}
 	content, differs := readSample(path, f.content)
+	if after, err := os.Stat(path); err == nil && after.ModTime().Equal(f.modified) {
+		f.samples++
+	}
 	f.content, f.replaced, f.unread = content, f.replaced || differs, false
 	f.noteWrite(during)
 	f.written = appendTime(f.written, w.now())

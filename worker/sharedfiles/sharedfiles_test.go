@@ -269,3 +269,32 @@ func TestModelsWithEqualHeadersDiffer(t *testing.T) {
 		}
 	}
 }
+
+func TestOverwritesInTheSameInstant(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		writesSeen, writers int
+		isShared            bool
+	}{
+		"two writes seen as one":         {1, 2, true},
+		"a cache that one trial wrote":   {1, 1, false},
+		"a cache that both trials wrote": {2, 2, false},
+	} {
+		p := newProject(t)
+		trials := []*Trial{p.begin(0), p.begin(1)}
+		for range c.writesSeen {
+			p.write("m.pt", "content")
+		}
+		var collision *Collision
+		for i, trial := range trials {
+			trial.End()
+			if i < c.writers {
+				trial.RecordOverwrites([]string{filepath.Join(p.Dir, "m.pt")})
+			}
+			collision = trial.Collision(true)
+		}
+		if (collision != nil) != c.isShared {
+			t.Errorf("%s: the collision is %+v", name, collision)
+		}
+	}
+}
