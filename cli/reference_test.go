@@ -45,7 +45,7 @@ func TestReference(t *testing.T) {
 		{"trainer-protocol", "Trainer protocol", "trainer/protocol/doc.go", (*page).trainerProtocol},
 	} {
 		t.Run(c.file, func(t *testing.T) {
-			p := &page{t: t}
+			p := &page{t: t, describedAt: map[string]string{}}
 			p.add("<!-- Generated from " + c.source + ". Do not edit: run `make docs`. -->")
 			p.add("# " + c.title)
 			c.write(p)
@@ -58,6 +58,8 @@ func TestReference(t *testing.T) {
 type page struct {
 	t      *testing.T
 	blocks []string
+	// describedAt maps the row of a setting to the first command that has it, to which later commands link.
+	describedAt map[string]string
 }
 
 func (p *page) add(block string) { p.blocks = append(p.blocks, block) }
@@ -122,7 +124,7 @@ func fullRoot() *cobra.Command {
 
 func (p *page) commands() {
 	root := fullRoot()
-	p.add("`swath COMMAND --help` prints the same text as this page. See also [Configuration](configuration.md) and [Exit codes](exit-codes.md).")
+	p.add("`swath COMMAND --help` prints the same descriptions. See also [Configuration](configuration.md) and [Exit codes](exit-codes.md).")
 	p.add("- Specify a trial by its ID or as `SWEEP/INDEX`.\n" +
 		"- The path of a sweep file means its latest sweep, as in `sweep.yaml`, `sweep.yaml/3` and `sweep.yaml/best`. Only `rm` needs the name.\n" +
 		"- The sweep name is optional for read-only commands such as `results`, `status` and `plot`. They default to the latest sweep of the\n" +
@@ -156,6 +158,9 @@ func (p *page) commands() {
 
 var indentedLines = regexp.MustCompile(`(?m)(^[ \t].*\n?)+|(^[^ \t\n].*\n?)+`)
 
+// sweepArgument matches the sentences that many help texts share, and that the top of the page has once.
+var sweepArgument = regexp.MustCompile(`(?m)^SWEEP may be the path of a sweep file\.( It defaults to the latest sweep [^.]*\.)?$`)
+
 func (p *page) command(cmd *cobra.Command) {
 	if cmd.Hidden {
 		return
@@ -166,7 +171,7 @@ func (p *page) command(cmd *cobra.Command) {
 	if len(cmd.Aliases) > 0 {
 		p.add("Aliases: " + code(strings.Join(cmd.Aliases, "`, `")))
 	}
-	for _, block := range indentedLines.FindAllString(cmd.Long, -1) {
+	for _, block := range indentedLines.FindAllString(sweepArgument.ReplaceAllString(cmd.Long, ""), -1) {
 		if block = strings.TrimRight(block, "\n"); block[0] == ' ' || block[0] == '\t' {
 			p.fence("text", dedent(dedent(block, "\t"), "  "))
 		} else if strings.HasPrefix(block, "#") { // cobra's own help has headings
@@ -212,14 +217,27 @@ var stepNumber = regexp.MustCompile(`^(\d)\. `)
 
 func (p *page) flags(cmd *cobra.Command, flags *pflag.FlagSet) {
 	var rows [][]string
+	repeated := map[string][]string{} // names of flags, by the command that describes them
 	flags.VisitAll(func(f *pflag.Flag) {
 		value, usage := pflag.UnquoteUsage(f)
 		name := code(strings.TrimSpace("--" + f.Name + " " + value))
 		if f.Shorthand != "" {
 			name = code("-"+f.Shorthand) + ", " + name
 		}
-		rows = append(rows, []string{name, plain(usage) + defaultOf(cmd, f)})
+		description := plain(usage) + defaultOf(cmd, f)
+		if first, ok := p.describedAt[name+description]; ok {
+			repeated[first] = append(repeated[first], code("--"+f.Name))
+			return
+		}
+		if slices.Contains(config.Keys, f.Name) {
+			p.describedAt[name+description] = cmd.CommandPath()
+		}
+		rows = append(rows, []string{name, description})
 	})
+	for _, first := range slices.Sorted(maps.Keys(repeated)) {
+		link := fmt.Sprintf("as in [%s](#%s)", code(first), strings.ReplaceAll(first, " ", "-"))
+		rows = append(rows, []string{strings.Join(repeated[first], ", "), link})
+	}
 	p.table(rows, "Flag", "Description")
 }
 
