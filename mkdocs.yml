@@ -112,6 +112,7 @@ nav:
       - reference/environment.md
       - reference/exit-codes.md
       - reference/warnings.md
+      - reference/api.md
       - reference/python.md
       - reference/trainers.md
       - reference/trainer-protocol.md

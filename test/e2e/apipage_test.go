@@ -1,0 +1,73 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"swath/internal/fileio"
+	"swath/test/harness"
+)
+
+// fencedBlock matches the language, the title and the text of a block of the manual.
+var fencedBlock = regexp.MustCompile("(?ms)^```([a-z ]+?)(?: title=\"([^\"]+)\")?\n(.*?)^```")
+
+// TestAPIPage follows docs/reference/api.md against a coordinator that requires authentication. It saves the page's files, runs its
+// commands in one shell, and compares what they print with the page.
+func TestAPIPage(t *testing.T) {
+	t.Parallel()
+	repository, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	page, err := os.ReadFile(filepath.Join(repository, "docs/reference/api.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	project := t.TempDir()
+	var commands, output strings.Builder
+	commands.WriteString("cp /path/to/swath/go.sum .\n") // so that Go needs no checksum database
+	for _, block := range fencedBlock.FindAllStringSubmatch(string(page), -1) {
+		language, title, text := block[1], block[2], block[3]
+		switch {
+		case title != "":
+			if err := os.WriteFile(filepath.Join(project, title), []byte(text), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		case language == "sh slow":
+			commands.WriteString(text)
+		case language == "text":
+			output.WriteString(text)
+		default:
+			t.Fatalf("this block would not be tested:\n%s", block[0])
+		}
+	}
+
+	home, userHome, dashboard := t.TempDir(), t.TempDir(), harness.ReserveAddress(t)
+	_, addr, workerToken := harness.Encrypted(t, home, "--http", strings.Replace(dashboard, "127.0.0.1", "0.0.0.0", 1))
+	harness.Start(t, "worker", "--join", addr+"/"+workerToken, "--home", harness.WorkerHome(t))
+	script := strings.NewReplacer(
+		"swath login", `"$1" login --home "$2"`,
+		"~/.swath", `"$2"`,
+		"/path/to/swath", `"$3"`,
+		"machine-a:7420/TOKEN", harness.Token(t, home, addr, "--role", "user", "--name", "anna"),
+		"machine-a:7420", addr,
+		"machine-a_7420", fileio.Name(addr),
+		"machine-a:7421", dashboard,
+	).Replace(commands.String())
+	shell := exec.Command("sh", "-ec", script, "sh", harness.Self(t), userHome, repository)
+	shell.Dir = project
+	process := harness.Launch(t, shell, []string{script})
+	<-process.Ended // with an empty build cache, compiling the client can take longer than Wait allows
+	process.Wait().Want(t, 0).Stdout(t, output.String())
+
+	// Only the certificate can have told the coordinator this name.
+	for _, sweep := range []string{"over-http", "over-grpc"} {
+		harness.Swath(t, "ls", sweep, "--json", "--home", home).Want(t, 0).Stdout(t, `"anna"`)
+	}
+}
