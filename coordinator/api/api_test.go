@@ -476,3 +476,17 @@ func TestTooLargeImportIsRefusedEarly(t *testing.T) {
 		}
 	}
 }
+
+func TestSubmitInfersTheGoalLikeTheCommandLine(t *testing.T) {
+	t.Parallel()
+	addr, _ := serve(t, storetest.NewMem())
+	source := "program: train.py\nmethod: grid\nmetric: {name: val_acc}\nparameters: {lr: {values: [1, 2]}}\n"
+	request := &pb.SubmitRequest{Id: "s1", Name: "accuracy", File: "sweep.yaml", Source: []byte(source)}
+	response, err := pb.NewSweepServiceClient(dial(t, addr)).Submit(t.Context(), request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if stored := string(response.GetSweep().GetSource()); !strings.Contains(stored, "maximize") {
+		t.Errorf("the stored sweep file does not maximize:\n%s", stored)
+	}
+}
