@@ -18,12 +18,13 @@ type Column struct {
 }
 
 // The ranks of columns. A table that is too wide loses columns of the last rank first, and never the trial's
-// index or its best value of the objective.
+// index, its best value of the objective, or a constrained metric.
 const (
 	rankObjective = iota
 	rankParam
 	rankState
 	rankMetric
+	rankUninformative // added to the rank of a column that is empty or constant
 )
 
 // Name is the column's heading.
@@ -107,7 +108,11 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 	}
 	constant := fields.constant()
 	for _, name := range fields.metrics.list {
-		if name != objective.Name && !slices.Contains(constant, name) {
+		switch {
+		case name == objective.Name:
+		case slices.ContainsFunc(fields.limits, func(l sweeps.Limit) bool { return l.Metric == name }):
+			add(rankObjective, fields.metricColumn(name))
+		case !slices.Contains(constant, name):
 			add(rankMetric, fields.metricColumn(name))
 		}
 	}
@@ -126,7 +131,7 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 		add(rank, fixedColumns("code")...)
 	}
 	if version, is := fields.fixedField(fileVersion); is {
-		columns = append(columns, Column{field: version})
+		add(rankState, Column{field: version})
 	}
 	return append(columns, fields.markColumns()...)
 }

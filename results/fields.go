@@ -27,7 +27,7 @@ type Fields struct {
 	codes   bool                // the rows have codes that differ, see sweeps.SameCode
 	sweeps  bool                // the rows are of several sweeps
 	edits   []int64             // see Source
-	limited bool                // the sweep limits results
+	limits  sweeps.Limits       // the metric constraints
 	marked  bool                // some trials have tags or notes
 }
 
@@ -128,7 +128,7 @@ func (f *Fields) AddObjective(o sweeps.Objective) {
 // sweep's file.
 func (f *Fields) Observe(b *columns.Batch, objectives Objectives) {
 	f.rows += b.Rows()
-	f.limited = f.limited || len(objectives.Limits) > 0
+	f.limits = objectives.Limits
 	for _, h := range b.Heads() {
 		switch {
 		case h.Key == columns.Key{Name: columns.ReusedFrom}:
@@ -242,7 +242,7 @@ func (f *Fields) Tell() sweeps.TrialNames {
 // show, but not the kinds of the values. So questions must be compiled where the rows were seen.
 // objectives are those of the sweeps' files.
 func FieldsTold(n sweeps.TrialNames, objectives Objectives) Fields {
-	f := Fields{rows: 2, reused: n.Reused, codes: n.Versions, sweeps: n.Sweeps, edits: n.Edits, stats: map[string]*paramStat{}, peaked: map[string]bool{}, values: map[string]oneValue{}, limited: len(objectives.Limits) > 0, marked: n.Marked}
+	f := Fields{rows: 2, reused: n.Reused, codes: n.Versions, sweeps: n.Sweeps, edits: n.Edits, stats: map[string]*paramStat{}, peaked: map[string]bool{}, values: map[string]oneValue{}, limits: objectives.Limits, marked: n.Marked}
 	for _, name := range n.Params {
 		f.params.add(name)
 		f.stats[name] = &paramStat{seen: f.rows, varies: slices.Contains(n.Varying, name), kind: unknown}

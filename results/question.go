@@ -99,7 +99,7 @@ func (q Question) compile(a *Answer) (found query, groups *grouping, err error) 
 // fieldsOf returns the names in the files of sweeps.
 func fieldsOf(files ...*spec.Spec) Fields {
 	objectives := ObjectivesOf(files...)
-	f := Fields{sweeps: len(files) > 1, limited: len(objectives.Limits) > 0}
+	f := Fields{sweeps: len(files) > 1, limits: objectives.Limits}
 	for _, file := range files {
 		for _, p := range file.Space.Parameters() {
 			f.AddParam(p.Name)

@@ -141,7 +141,7 @@ func (f *Fields) fixedField(name string) (field, bool) {
 	if name == fileVersion && len(f.edits) > 0 {
 		got, ok = f.versionField(), true
 	}
-	if (name == breaks || name == violations) && f.limited {
+	if (name == breaks || name == violations) && len(f.limits) > 0 {
 		got, ok = breaksField, true
 		got.name = name
 	}
@@ -337,7 +337,7 @@ func (f *Fields) unknownName(name string) error {
 	}
 	add(nsParams, f.params.list)
 	add(nsMetrics, f.metrics.list)
-	if f.limited {
+	if len(f.limits) > 0 {
 		add("", []string{breaks})
 	}
 	for _, c := range fixed {

@@ -92,10 +92,16 @@ func (g *grid) columns() []tabular.Column {
 		for j, row := range g.rows {
 			values[j] = row[i]
 		}
-		if h.spare && !slices.ContainsFunc(values, func(v value) bool { return v.kind != missing && v.plain() != "" }) {
+		isEmpty := !slices.ContainsFunc(values, func(v value) bool { return v.kind != missing && v.plain() != "" })
+		if h.spare && isEmpty {
 			continue
 		}
 		c := tabular.Column{Head: tabular.Clean(h.name), Cells: render(values, h), Right: numeric(values), Rank: h.rank}
+		// A parameter on which the best trials agree is a finding, so it keeps its rank.
+		isConstant := h.rank > rankParam && h.style != styleParam && len(slices.Compact(slices.Clone(c.Cells))) == 1
+		if h.rank != rankObjective && (isEmpty || isConstant) {
+			c.Rank += rankUninformative
+		}
 		if g.brief && c.Right && h.style == styleParam {
 			roundParams(c.Cells, values)
 		}

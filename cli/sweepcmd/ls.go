@@ -146,7 +146,7 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 			}
 		}
 	}
-	optional := []string{"VARIED", "FAILED", "RUNNING", "DISK"}
+	optional := []string{"VARIED", "RUNNING", "DISK"}
 	if !slices.ContainsFunc(list, func(st *sweeps.SweepStatus) bool { return st.WorkDir != list[0].WorkDir }) {
 		optional = append(optional, "PROJECT")
 	}

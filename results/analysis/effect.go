@@ -210,26 +210,3 @@ func (c *Conclusion) Told() (sentences []string) {
 	}
 	return sentences
 }
-
-// Arrange orders the parameter columns by effect, the largest first. A table that is too wide loses the last ones.
-func (c *Conclusion) Arrange(columns []results.Column) {
-	place := map[string]int{}
-	for i, e := range c.Effects {
-		place[e.Parameter] = i - len(c.Effects)
-	}
-	var at []int
-	var params []results.Column
-	for i, column := range columns {
-		if _, ok := column.Param(); ok {
-			at, params = append(at, i), append(params, column)
-		}
-	}
-	slices.SortStableFunc(params, func(a, b results.Column) int {
-		x, _ := a.Param()
-		y, _ := b.Param()
-		return cmp.Compare(place[x], place[y])
-	})
-	for i, column := range params {
-		columns[at[i]] = column
-	}
-}

@@ -161,13 +161,3 @@ func (c *Conclusion) MainEffects() []string {
 	}
 	return nil
 }
-
-// arrangeParts is like [Conclusion.Arrange], but puts the separate and compared parameters first, because a row means nothing without them.
-func (c *Conclusion) arrangeParts(columns []results.Column) {
-	first := Conclusion{}
-	for _, name := range c.Separate() {
-		first.Effects = append(first.Effects, Effect{Parameter: name})
-	}
-	c.Arrange(columns)
-	first.Arrange(columns)
-}

@@ -115,7 +115,7 @@ func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, opt Report
 	if c.file.Front() == nil {
 		ranked = ranking.Order()
 	}
-	return d.WriteLeaderboard(b, ranked, mostRows, opt.MaxWidth, c.Catalog, c.arrangeParts)
+	return d.WriteLeaderboard(b, ranked, mostRows, opt.MaxWidth, c.Catalog, c.Arrange)
 }
 
 // repeated reports whether a configuration has several trials.
@@ -177,7 +177,7 @@ func (c *Conclusion) reportConfigurations(b *bytes.Buffer, d *results.Dataset, l
 			return s.Of()
 		})
 	}
-	for _, name := range c.Names {
+	for _, name := range c.ParameterOrder() {
 		h := results.Heading{Name: d.ShortName(name, c.Catalog), Rank: 1}
 		if slices.Contains(c.Separate(), name) {
 			h.Rank = 0

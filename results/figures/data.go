@@ -217,11 +217,8 @@ func (d Data) Varying() []string { return slices.Clone(d.answer().Names) }
 // Ranked returns the parameters that differ, the most important first. Separate parameters come second, so that figures of two
 // parameters do not mix datasets.
 func (d Data) Ranked() []string {
-	names, share := d.Varying(), map[string]float64{}
-	for _, p := range d.Importances().Parameters {
-		share[p.Parameter] = p.Share
-	}
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(share[b], share[a]) })
+	names := d.Varying()
+	d.Importances().Sort(names)
 	separate := slices.DeleteFunc(d.answer().Separate(), func(name string) bool { return !slices.Contains(names, name) })
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(separate, name) })
 	return slices.Insert(names, min(len(names), 1), separate...)

@@ -17,8 +17,10 @@ const mostCompared = 15 // settings in a figure
 // Settings shows the mean of the metric in each setting with its interval, the best at the top. With by, each combination of the values of these
 // parameters is a setting.
 func (d Data) Settings(by []string) Figure {
+	hasIndex := false // many values do not fit in a label, so it begins with a trial that has them
 	if len(by) == 0 {
-		by = d.Varying()
+		by = d.Ranked()
+		hasIndex = len(by) > mostNamed
 	}
 	list := slices.DeleteFunc(d.means(by...), func(s *analysis.Configuration) bool { return s.Count == 0 })
 	all := len(list)
@@ -34,7 +36,11 @@ func (d Data) Settings(by []string) Figure {
 			v, _ := s.Params.Get(name)
 			values = append(values, v)
 		}
-		f.Y.Names = append(f.Y.Names, setting{values: values}.label(by))
+		label := setting{values: values}.label(by)
+		if hasIndex {
+			label = fmt.Sprintf("#%d, %s", s.Trials[0], label)
+		}
+		f.Y.Names = append(f.Y.Names, label)
 		mean, half := float64(s.Mean), float64(s.CI)
 		dots := &others
 		if s.Undecided {
@@ -47,6 +53,9 @@ func (d Data) Settings(by []string) Figure {
 			known = true
 			f.Series = append(f.Series, plot.Series{Hue: dots.Hue, Line: true, Points: []plot.Point{{X: mean - half, Y: at}, {X: mean + half, Y: at}}})
 		}
+	}
+	if hasIndex {
+		f.Y.Label = "trial, " + f.Y.Label
 	}
 	caption := fmt.Sprintf("The mean of the %s", d.measured())
 	if all > len(list) {

@@ -9,6 +9,7 @@ import (
 	"image/jpeg"
 	"io"
 	"regexp"
+	"slices"
 	"sort"
 	"strings"
 	"sync"
@@ -256,6 +257,27 @@ func (p *page) shorten(s string, width vg.Length) string {
 	letters := []rune(s)
 	fits := sort.Search(len(letters), func(n int) bool { return p.room(string(letters[:n+1])+"…") > width })
 	return string(letters[:max(fits, 1)]) + "…"
+}
+
+// shortenRows shortens the labels of rows. A list loses whole values, because a part of a number is misleading. Labels that would
+// look the same show the part in which they differ.
+func (p *page) shortenRows(labels []string, width vg.Length) []string {
+	const mostLetters, fewestLetters = 40, 8
+	short := slices.Clone(labels)
+	for letters := mostLetters; ; letters-- {
+		distinct := map[string]bool{}
+		for i, label := range short {
+			short[i] = p.shorten(label, width)
+			if end := strings.LastIndex(short[i], ","); end > 0 && short[i] != label {
+				short[i] = short[i][:end] + ",…"
+			}
+			distinct[short[i]] = true
+		}
+		if len(distinct) == len(labels) || letters < fewestLetters {
+			return short
+		}
+		short = tabular.ShortenAll(labels, letters)
+	}
 }
 
 // beginning returns the part of a text that is measured.

@@ -262,3 +262,19 @@ func TestLongText(t *testing.T) {
 		t.Errorf("the label %q takes %v of 100 points", label, p.room(label))
 	}
 }
+
+func TestRowsHaveDistinctLabels(t *testing.T) {
+	p := &page{font: 8}
+	for _, labels := range [][]string{
+		{"sentence-transformers/all-MiniLM-L6-v2", "sentence-transformers/all-MiniLM-L12-v2"},
+		{"gelu_new, adamw_torch_fused, 32", "gelu_new, adamw_torch_fused, 64"},
+	} {
+		short := p.shortenRows(labels, 70)
+		if short[0] == short[1] || max(p.room(short[0]), p.room(short[1])) > 70 {
+			t.Errorf("the labels %q are alike or too wide", short)
+		}
+	}
+	if got := p.shortenRows([]string{"#3, 0.001, 0.123456789012345"}, 70)[0]; got != "#3, 0.001,…" {
+		t.Errorf("the label %q does not end with a whole value", got)
+	}
+}

@@ -11,7 +11,7 @@ import (
 // shows how good an item is, and sets the colour of its line.
 type Parallel struct {
 	Axes  []Axis
-	Lines [][]float64 // a number for each axis; NaN where there is none, which interrupts the line
+	Lines [][]float64 // a number for each axis; NaN where there is none
 	Less  bool        // smaller numbers on the last axis are better
 }
 
@@ -75,16 +75,9 @@ func (f Parallel) paint(p *page) bool {
 			good = 1 - good
 		}
 		var points []vg.Point
-		end := func() {
-			if len(points) > 1 {
-				p.line(shade(0.95*(1-good)), thick, nil, points...)
-			}
-			points = nil
-		}
 		for i, v := range line {
 			s := scales[i]
-			if !s.has(v) {
-				end()
+			if !s.has(v) { // the line passes the axis, so that it still reaches the last one
 				continue
 			}
 			// Lines through names or few numbers would lie on top of each other, so each line is shifted a little.
@@ -94,7 +87,9 @@ func (f Parallel) paint(p *page) bool {
 			}
 			points = append(points, vg.Point{X: across(i), Y: upTo(s.place(v)) + aside})
 		}
-		end()
+		if len(points) > 1 {
+			p.line(shade(0.95*(1-good)), thick, nil, points...)
+		}
 	}
 	for i, s := range scales {
 		p.line(ink, 0.6, nil, vg.Point{X: across(i), Y: bottom}, vg.Point{X: across(i), Y: top})

@@ -1,0 +1,57 @@
+package analysis
+
+import (
+	"cmp"
+	"slices"
+
+	"swath/results"
+)
+
+// Sort puts the most important parameters first. Every table and label that lacks room drops the last ones of this order.
+func (l Importances) Sort(names []string) {
+	share := map[string]float64{}
+	for _, p := range l.Parameters {
+		share[p.Parameter] = p.Share
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(share[b], share[a]) })
+}
+
+// ParameterOrder returns the parameters that differ, for the columns of a table. The separate and compared ones come first, because
+// a row means nothing without them. The others follow by importance.
+func (c *Conclusion) ParameterOrder() []string {
+	var separate, tuned []string
+	for _, name := range c.Names {
+		if slices.Contains(c.Separate(), name) {
+			separate = append(separate, name)
+		} else {
+			tuned = append(tuned, name)
+		}
+	}
+	if len(tuned) > 1 {
+		ImportancesFor(c.Metric, c.file, c.rows).Sort(tuned)
+	}
+	return append(separate, tuned...)
+}
+
+// Arrange puts the parameter columns in [Conclusion.ParameterOrder]. Other parameters, such as the seed, follow.
+func (c *Conclusion) Arrange(columns []results.Column) {
+	place := map[string]int{}
+	for i, name := range c.ParameterOrder() {
+		place[name] = i - len(c.Names)
+	}
+	var at []int
+	var params []results.Column
+	for i, column := range columns {
+		if _, ok := column.Param(); ok {
+			at, params = append(at, i), append(params, column)
+		}
+	}
+	slices.SortStableFunc(params, func(a, b results.Column) int {
+		x, _ := a.Param()
+		y, _ := b.Param()
+		return cmp.Compare(place[x], place[y])
+	})
+	for i, column := range params {
+		columns[at[i]] = column
+	}
+}
