@@ -25,6 +25,9 @@ import (
 // pipeWidth is the width of the results if they do not go to a terminal.
 const pipeWidth = 80
 
+// searchedLine matches the lines that scripts read, or that users search a log for: the winner, errors, and entries for the sweep file.
+var searchedLine = lazyregexp.New(`^best trial|^  trial \d|file: `)
+
 // report prints the results as text. Remarks come first, so that the output ends with the result and the next step.
 func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) error {
 	file := r.f.Spec
@@ -68,7 +71,7 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	r.a.Note("")
 	lines := strings.Split(text.String(), "\n")
 	for i, line := range lines {
-		if onTerminal || !strings.HasPrefix(line, "best trial") { // scripts read these lines
+		if onTerminal || !searchedLine().MatchString(line) {
 			lines[i] = console.Wrap(line, opt.MaxWidth)
 		}
 	}

@@ -63,7 +63,7 @@ results have a warning. --fresh trains from the beginning instead, and --resume 
 --seeds N repeats the selected configurations with other seeds, until each has N. Each seed runs with every
 fold, and is never stopped early. If the script has several seeds, extend asks which one should vary.
 
---settle adds seeds to the best configuration and its rivals until no other can be better by more than
+--settle adds seeds to the best configuration and its contenders until no other can be better by more than
 --within. Three fresh seeds then give an unbiased value. It adds the key settle to the sweep's stored file.
 
 If no coordinator is running, this process runs the new trials, as swath run does. The flags for slots,

@@ -158,6 +158,13 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 	}
 	tellInterrupted(cl, st)
 	a.printStatus(st, workers, left, &best, answer, over, lastAct(ctx, cl, st.ID), why, progress.FailureLines(ctx, cl, st))
+	if answer != nil && answer.Answer != "" && answer.Table == nil {
+		width, _ := console.TerminalWidth(a.Stdout)
+		fmt.Fprintln(a.Stdout)
+		if err := answer.WriteConfigurations(a.Stdout, nil, width); err != nil {
+			return err
+		}
+	}
 	return a.printRunning(st, a.sparks(ctx, cl, st))
 }
 
@@ -198,6 +205,12 @@ func (a *commands) printStatus(
 			}
 		}
 	}
+	rows := func(key string, lines []string) {
+		for _, line := range lines {
+			row(key, "%s", line)
+			key = ""
+		}
+	}
 	row("sweep", "%s (%s)", st.Name, st.ID)
 	state := string(st.State)
 	if st.Reason != "" {
@@ -210,13 +223,7 @@ func (a *commands) printStatus(
 	}
 	row("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %d running, %d to retry",
 		console.EndedOfTotal(st), st.Counts.Finished, stopped, st.Counts.Failed, st.Counts.Cancelled, st.Begun, st.Counts.Retrying)
-	for i, line := range failures {
-		key := ""
-		if i == 0 {
-			key = "failed"
-		}
-		fmt.Fprintf(w, "%s\t%s\n", key, line) // never wrapped
-	}
+	rows("failed", failures)
 	if st.Reused > 0 {
 		row("reused", "%s reused the result of an identical trial of another sweep", console.TrialCount(st.Reused))
 	}
@@ -246,23 +253,17 @@ func (a *commands) printStatus(
 	if best.Trial != nil && !st.MayBe.WithholdWinner() && (answer == nil || len(answer.Tradeoffs) == 0 && answer.Parts == nil) {
 		row("best", "%s:%s", best, best.Parameters())
 	}
-	if answer != nil && answer.Answer != "" && !st.MayBe.WithholdWinner() {
-		if answer.Table == nil {
-			row("summary", "%s", answer.Answer)
-		} else {
-			row("summary", "%s", answer.Headline())
-			for _, line := range slices.Concat(answer.Table.Lines(width), answer.Notes) {
-				for _, part := range tabular.Wrap(tabular.Clean(line), width) {
-					fmt.Fprintf(w, "\t%s\n", part)
-				}
-			}
+	if answer != nil && answer.Answer != "" {
+		row("summary", "%s", answer.Lead())
+		if answer.Table != nil {
+			rows("", answer.Table.Lines(width))
 		}
-		for _, line := range answer.OtherLines() {
-			row("", "%s", line)
+		for _, line := range answer.Lines() {
+			row(line.Label, "%s", line.Text)
 		}
-		for _, effect := range answer.MainEffects() {
-			row("", "%s", effect)
-		}
+		rows("note", answer.MinorNotes())
+		rows("scores", answer.OtherLines())
+		rows("effects", answer.MainEffects())
 		if settings := answer.Settings(); settings != "" {
 			row("settings", "%s", settings)
 		}

@@ -193,8 +193,9 @@ func (s *Server) conclude(r *http.Request, c *coordinator.Coordinator) (*analysi
 		}
 		listed := found.Listed()
 		for i, part := range listed.Each() {
-			part.Tradeoffs = found.Each()[i].Tradeoffs // the scatter plot draws the whole front
-			part.CardNotes = part.MainNotes()
+			whole := found.Each()[i]
+			part.Tradeoffs = whole.Tradeoffs // the scatter plot draws the whole front
+			part.CardLines, part.CardNotes = whole.Lines(), part.MainNotes()
 		}
 		return listed, nil
 	})

@@ -74,7 +74,7 @@ func TestACheckEndsInAnAnswer(t *testing.T) {
 			t.Errorf("the check %+v added %d trials", check, n)
 		}
 		s.wantOrder("1 2 0 3? 4?")
-		s.wantSummary("is x=1, with loss", "Unchecked configurations stay behind")
+		s.wantSummary("is x=1, with loss", "fewer seeds rank below the winner")
 		if c := Conclude(s.file, s.rows); c.Ranking().SuggestCheck() != nil || c.lastValues() != "" {
 			t.Errorf("the checked ranking is still in doubt: %s", c.Answer)
 		}

@@ -48,7 +48,9 @@ type Conclusion struct {
 	Moving string `json:"moving,omitempty"`
 	// Settle is nil unless the sweep has added seeds to settle its best configuration.
 	Settle *Settlement `json:"settle,omitempty"`
-	// Check and MaxSettleTrials describe the dashboard's buttons, and CardNotes are the [Conclusion.MainNotes]. Only it sets them.
+	// Check and MaxSettleTrials describe the dashboard's buttons. CardLines are the [Conclusion.Lines], and CardNotes the
+	// [Conclusion.MainNotes]. Only the dashboard's server sets them.
+	CardLines       []Line   `json:"lines,omitempty"`
 	CardNotes       []string `json:"card_notes,omitempty"`
 	Check           *Check   `json:"check,omitempty"`
 	MaxSettleTrials int64    `json:"max_settle_trials,omitempty"`
@@ -75,6 +77,7 @@ type Conclusion struct {
 	tuned       tuned            // of a part
 	reported    reported         // of a part
 	lead        string           // the first sentence
+	shortLead   string           // the same without configurations; may be empty
 	remarks     []string         // the sentences between the first and the notes
 	compared    []*Configuration // the feasible configurations of the ranking, in the units of the labels
 	moving      []*Configuration // those that may overtake the best one with more training

@@ -76,7 +76,7 @@ func TestConclusionOfAGrid(t *testing.T) {
 		t.Errorf("the effects are %q", got)
 	}
 	if want := "The best configuration is augmentation=randaugment, lr=0.1, with the highest acc 0.8995 ± 0.0080 (mean of 3 trials, 95% confidence interval). " +
-		"4 of 15 other configurations are not significantly worse."; c.Answer != want {
+		"4 contenders are not significantly worse: see trials 29, 46, 43, 31."; c.Answer != want {
 		t.Errorf("the answer is %q", c.Answer)
 	}
 }
@@ -176,7 +176,7 @@ func TestAnswers(t *testing.T) {
 		"nothing yet":           {nil, ""},
 		"one trial each":        {[]results.Row{tried(0.5, "x", int64(1)), tried(0.4, "x", int64(2))}, "The best configuration is x=1, with the highest acc 0.5 (one trial). Only one seed was run, so the ranking may be due to noise."},
 		"clearly worse":         {seeds, "The best configuration is x=1, with the highest acc 0.810 ± 0.043 (mean of 2 trials, 95% confidence interval). All other configurations are significantly worse."},
-		"one more, tried once":  {append(slices.Clone(seeds), tried(0.809, "x", int64(3))), "The best configuration is x=1, with the highest acc 0.810 ± 0.062 (mean of 2 trials, 95% confidence interval). The difference from x=3 is not statistically significant."},
+		"one more, tried once":  {append(slices.Clone(seeds), tried(0.809, "x", int64(3))), "The best configuration is x=1, with the highest acc 0.810 ± 0.062 (mean of 2 trials, 95% confidence interval). 1 contender is not significantly worse: see trial 4."},
 		"a seed of it diverged": {append(slices.Clone(seeds), diverged, other), "The mean of x=1 is better, but cannot win, because it has only 2 of 3 trials (1 diverged)."},
 		"stopped while it led":  {append(slices.Clone(seeds), stopped), "1 trial counts although it was stopped early, because it had already beaten the complete ones."},
 		"stopped while behind": {append(slices.Clone(seeds), behind), "All other configurations with a result are significantly worse. 1 of 5 trials was stopped early and is excluded. " +

@@ -17,7 +17,10 @@ import (
 // This file has the labeled lines below a summary's table. They are read at a glance, so explanations are left to status and the report.
 
 // Line is a labeled line of a summary.
-type Line struct{ Label, Text string }
+type Line struct {
+	Label string `json:"label"`
+	Text  string `json:"text"`
+}
 
 // FormatLines prints lines with their labels as a left margin. A repeated label is printed once.
 func FormatLines(lines []Line) string {
@@ -203,6 +206,22 @@ func (c *Conclusion) noteLines(remarks []string) (lines []Line) {
 		if !slices.Contains(omitted, text) {
 			lines = append(lines, Line{"note", text})
 		}
+	}
+	return lines
+}
+
+// Lines returns the labeled lines that follow the [Conclusion.Lead] in status, the report and the dashboard.
+func (c *Conclusion) Lines() (lines []Line) {
+	general := c.general()
+	for _, text := range c.remarks {
+		if slices.Contains(c.baselineSentences(), text) {
+			lines = append(lines, Line{"baseline", text})
+		} else if !slices.Contains(general, text) {
+			lines = append(lines, Line{"ranking", text})
+		}
+	}
+	for _, text := range append(general, c.MainNotes()...) {
+		lines = append(lines, Line{"note", text})
 	}
 	return lines
 }

@@ -137,9 +137,9 @@ func (c *Conclusion) rowNotes() (notes []string) {
 	add(fresh != nil && fresh.survivors, "a fresh seed diverged")
 	add(c.Settle != nil && !c.Settle.Settled, "not settled")
 	tied := count(c.compared, func(o *Configuration) bool { return o.Mean == c.compared[0].Mean }) - 1
-	rivals := count(c.compared, func(o *Configuration) bool { return o.Rival && !o.Undecided && isFinite(float64(o.BehindCI)) })
+	contenders := count(c.compared, func(o *Configuration) bool { return o.Rival && isFinite(float64(o.BehindCI)) })
 	add(tied > 0, "tied with %d", tied)
-	add(tied <= 0 && rivals > 0 && !c.ranking.raced() && !c.IdenticalSeeds, "%d not significantly worse", rivals)
+	add(tied <= 0 && contenders > 0 && !c.ranking.raced() && !c.IdenticalSeeds, "%s", plural.Count(contenders, "contender"))
 	if b := c.Baseline; b != nil && b.configuration.Count > 0 && b.configuration.Over == 0 {
 		_, factor := c.namer.labels.Of(c.Metric)
 		add(b.Gain > 0, "%s better than the baseline", PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI)))

@@ -96,16 +96,9 @@ func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, opt Report
 		fmt.Fprintln(b, strings.Join(c.Table.briefLines(opt.MaxWidth, opt.Compare), "\n"))
 		return nil
 	case len(c.Tradeoffs) > 0 && (c.repeated() || c.Parts != nil):
-		var list []*Configuration
-		for _, part := range c.Parts[:min(len(c.Parts), mostRows)] {
-			list = append(list, results.EvenlySpaced(part.Tradeoffs, max(mostRows/len(c.Parts), 1))...)
-		}
-		if c.Parts == nil {
-			list = results.EvenlySpaced(c.Tradeoffs, mostRows)
-		}
-		return c.reportConfigurations(b, d, list, len(c.Tradeoffs), opt.MaxWidth)
+		return c.WriteConfigurations(b, d, opt.MaxWidth)
 	case c.Goals == nil && c.repeated() && len(c.compared) > 0:
-		err := c.reportConfigurations(b, d, c.Configurations[:min(len(c.Configurations), mostRows)], len(c.Configurations), opt.MaxWidth)
+		err := c.WriteConfigurations(b, d, opt.MaxWidth)
 		if seeds := c.rankedSeeds(); seeds != "" {
 			fmt.Fprintln(b, seeds)
 		}
@@ -131,8 +124,22 @@ func (c *Conclusion) over() string {
 	return cmp.Or(tabular.Clean(strings.Join(c.Averaged, ", ")), "seeds")
 }
 
-// reportConfigurations prints a table of some configurations, of so many, each with its best trial and its means.
-func (c *Conclusion) reportConfigurations(b *bytes.Buffer, d *results.Dataset, list []*Configuration, total, maxWidth int) error {
+// shortlist returns the few configurations that a summary lists, and the number of all: those of the Pareto front, or else the best ones.
+func (c *Conclusion) shortlist() (list []*Configuration, total int) {
+	if len(c.Tradeoffs) == 0 {
+		return c.Configurations[:min(len(c.Configurations), mostRows)], len(c.Configurations)
+	}
+	parts := c.Each()
+	for _, part := range parts[:min(len(parts), mostRows)] {
+		list = append(list, results.EvenlySpaced(part.Tradeoffs, max(mostRows/len(parts), 1))...)
+	}
+	return list, len(c.Tradeoffs)
+}
+
+// WriteConfigurations prints a table of the leading configurations, each with its best trial and its means. d has the names that a
+// shortened heading must avoid. If it is nil, parameters keep their full names.
+func (c *Conclusion) WriteConfigurations(w io.Writer, d *results.Dataset, maxWidth int) error {
+	list, total := c.shortlist()
 	headings, rows := []results.Heading{}, make([][]any, len(list))
 	add := func(h results.Heading, cell func(i int, s *Configuration) any) {
 		headings = append(headings, h)
@@ -146,9 +153,9 @@ func (c *Conclusion) reportConfigurations(b *bytes.Buffer, d *results.Dataset, l
 		}
 		return *s.BestTrial
 	})
-	mean := ""
+	var mean, interval string
 	if c.repeated() {
-		mean = "mean "
+		mean, interval = "mean ", " ± 95%"
 	}
 	for _, goal := range c.Goals {
 		add(results.Heading{Name: mean + goal.Name, Metric: true}, func(_ int, s *Configuration) any { return float64(s.Goals[goal.Name]) })
@@ -158,7 +165,7 @@ func (c *Conclusion) reportConfigurations(b *bytes.Buffer, d *results.Dataset, l
 			mean = "best " // the interval shows that it is a mean
 		}
 		means := Means(list)
-		add(results.Heading{Name: mean + c.Metric + " ± 95%", Verbatim: true}, func(i int, s *Configuration) any {
+		add(results.Heading{Name: mean + c.Metric + interval, Verbatim: true}, func(i int, s *Configuration) any {
 			if s.Count == 0 {
 				return nil
 			}
@@ -170,15 +177,13 @@ func (c *Conclusion) reportConfigurations(b *bytes.Buffer, d *results.Dataset, l
 		if c.Averaged != nil || c.unseeded {
 			count = "trials"
 		}
-		add(results.Heading{Name: count, Verbatim: true}, func(_ int, s *Configuration) any {
-			if s.Unchecked {
-				return s.Of() + ", unchecked"
-			}
-			return s.Of()
-		})
+		add(results.Heading{Name: count, Verbatim: true}, func(_ int, s *Configuration) any { return s.Of() })
 	}
 	for _, name := range c.ParameterOrder() {
-		h := results.Heading{Name: d.ShortName(name, c.Catalog), Rank: 1}
+		h := results.Heading{Name: name, Rank: 1}
+		if d != nil {
+			h.Name = d.ShortName(name, c.Catalog)
+		}
 		if slices.Contains(c.Separate(), name) {
 			h.Rank = 0
 		}
@@ -187,9 +192,9 @@ func (c *Conclusion) reportConfigurations(b *bytes.Buffer, d *results.Dataset, l
 	if slices.ContainsFunc(list, func(s *Configuration) bool { return s.Over > 0 }) {
 		add(results.Heading{Name: "infeasible"}, func(_ int, s *Configuration) any { return s.Over })
 	}
-	err := results.WriteTable(b, results.Table, headings, rows, results.Layout{MaxWidth: maxWidth, Brief: true})
+	err := results.WriteTable(w, results.Table, headings, rows, results.Layout{MaxWidth: maxWidth, Brief: true})
 	if more := total - len(list); more > 0 {
-		fmt.Fprintf(b, "... and %s\n", plural.Count(more, "more configuration"))
+		fmt.Fprintf(w, "... and %s\n", plural.Count(more, "more configuration"))
 	}
 	return err
 }

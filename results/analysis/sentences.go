@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -34,11 +35,8 @@ func (c *Conclusion) Headline() string {
 	return strings.Join(append([]string{c.lead}, c.remarks...), " ")
 }
 
-// Lead returns the first sentence of the headline.
-func (c *Conclusion) Lead() string { return c.lead }
-
-// Remarks returns the sentences of the headline after the first.
-func (c *Conclusion) Remarks() string { return strings.Join(c.remarks, " ") }
+// Lead returns the first sentence of the headline, without the configurations that a table shows better.
+func (c *Conclusion) Lead() string { return cmp.Or(c.shortLead, c.lead) }
 
 // bestValue is the default of [Conclusion.Rule].
 const bestValue = "best value"
@@ -90,16 +88,19 @@ func (c *Conclusion) sentences() (said []string) {
 		say("No configuration meets the metric constraints. The closest is %s, with %s.", best.Label, reached)
 	case len(c.Tradeoffs) > 0:
 		say("%s", c.traded())
+		c.shortLead = "Pareto front: " + plural.Count(len(c.Tradeoffs), "configuration") + "."
 	case allTied(c.compared):
 		say("No configuration is best: all %d have the same %s, %s.", len(c.compared), metric, results.FormatNumber(float64(best.Mean)))
 	case c.file.Adjusts():
 		said = c.populationSentences(extreme)
-	case c.constraints != "":
-		say("The best configuration that meets the constraint %s is %s, with %s.", c.constraints, best.Label, leading)
-		said = append(said, c.rivals()...)
 	default:
-		say("The best configuration is %s, with %s.", best.Label, leading)
-		said = append(said, c.rivals()...)
+		subject := "The best configuration"
+		if c.constraints != "" {
+			subject += " that meets the constraint " + c.constraints
+		}
+		say("%s is %s, with %s.", subject, best.Label, leading)
+		said = append(said, c.contenderSentences()...)
+		c.shortLead = subject + " has " + reached + "."
 	}
 	said = slices.Insert(said, min(1, len(said)), c.baselineSentences()...)
 	if c.Settle != nil {
@@ -176,8 +177,8 @@ func (c *Conclusion) outscoring() *Configuration {
 	return nil
 }
 
-// rivals returns the sentences about the configurations that are not significantly worse than the best.
-func (c *Conclusion) rivals() (said []string) {
+// contenderSentences returns the sentences about the configurations that are not significantly worse than the best.
+func (c *Conclusion) contenderSentences() (said []string) {
 	if c.ranking.raced() { // the settlement compares the configurations
 		return nil
 	}
@@ -188,11 +189,15 @@ func (c *Conclusion) rivals() (said []string) {
 		}
 	}
 	if s := c.outscoring(); s != nil && s.Unchecked {
-		said = append(said, "Unchecked configurations stay behind the checked ones, because their results may be just as lucky as those were.")
+		said = append(said, "Better results with fewer seeds rank below the winner, because they may be luck.")
 	}
 	others := slices.DeleteFunc(slices.Clone(c.compared[1:]), (*Configuration).leadsBySurvivors) // a note is about those
-	rivals := slices.DeleteFunc(slices.Clone(others), func(s *Configuration) bool { return !s.Rival || s.Undecided })
-	undecided := slices.DeleteFunc(slices.Clone(others), func(s *Configuration) bool { return !s.Undecided })
+	var contenders []string
+	for _, s := range others {
+		if s.Rival {
+			contenders = append(contenders, fmt.Sprint(*s.BestTrial))
+		}
+	}
 	switch {
 	case len(others) == 0 || c.IdenticalSeeds:
 		return said
@@ -200,11 +205,10 @@ func (c *Conclusion) rivals() (said []string) {
 		return append(said, survived)
 	case !(c.ranking.noise.freedom > 0):
 		return append(said, oneSeed)
-	case len(rivals) == 1:
-		said = append(said, fmt.Sprintf("The difference from %s is not statistically significant.", c.name(rivals[0])))
-	case len(rivals) > 1:
-		said = append(said, fmt.Sprintf("%d of %d other configurations are not significantly worse.", len(rivals), len(others)))
-	case len(undecided) > 0:
+	case len(contenders) == 1:
+		said = append(said, "1 contender is not significantly worse: see trial "+contenders[0]+".")
+	case len(contenders) > 1:
+		said = append(said, fmt.Sprintf("%d contenders are not significantly worse: see trials %s.", len(contenders), plural.Few(contenders, mostRows)))
 	case len(others) == len(c.Configurations)-1:
 		return append(said, "All other configurations are significantly worse.")
 	case len(others) < len(c.compared)-1:
@@ -212,12 +216,8 @@ func (c *Conclusion) rivals() (said []string) {
 	default:
 		return append(said, "All other configurations with a result are significantly worse.")
 	}
-	if len(undecided) > 0 {
-		names := c.name(undecided[0])
-		if len(undecided) > 1 {
-			names += " and " + plural.Count(len(undecided)-1, "other configuration")
-		}
-		said = append(said, "Far behind, but undecided because of noise: "+names+".")
+	if distant := count(others, func(s *Configuration) bool { return s.Undecided }); distant > 0 {
+		said = append(said, "Far behind, but too noisy to rule out: "+plural.Count(distant, "contender")+".")
 	}
 	return said
 }
@@ -250,7 +250,7 @@ func (c *Conclusion) Standing(index int64) string {
 	case !isFinite(float64(s.BehindCI)) || c.IdenticalSeeds:
 		return said + fmt.Sprintf(", %s behind %s, which may be noise", results.FormatNumber(float64(s.Behind)), best.Label)
 	case s.Undecided:
-		return said + fmt.Sprintf(", %s behind %s, which is undecided because of noise", PlusMinus(float64(s.Behind), float64(s.BehindCI)), best.Label)
+		return said + fmt.Sprintf(", %s behind %s, but still a contender because of noise", PlusMinus(float64(s.Behind), float64(s.BehindCI)), best.Label)
 	case s.Rival:
 		return said + fmt.Sprintf(", not significantly worse than the best configuration, %s", best.Label)
 	default:

@@ -408,7 +408,7 @@ func TestSettings(t *testing.T) {
 	if diff := cmp.Diff([]plot.Point{{X: 0.1 - half, Y: 2}, {X: 0.1 + half, Y: 2}}, f.Series[2].Points, cmpopts.EquateApprox(0, 1e-6)); diff != "" {
 		t.Errorf("the interval of the best (-want +got):\n%s", diff)
 	}
-	if equal := f.Series[3]; equal.Label != "best or not significantly worse" || len(equal.Points) != 1 || len(f.Series[4].Points) != 2 {
+	if equal := f.Series[3]; equal.Label != "best or contender" || len(equal.Points) != 1 || len(f.Series[4].Points) != 2 {
 		t.Errorf("want one best setting, and two that are worse: %+v", f.Series[3:])
 	}
 }

@@ -26,8 +26,8 @@ func (d Data) Settings(by []string) Figure {
 	all := len(list)
 	list = list[:min(all, mostCompared)]
 	f := plot.Figure{X: plot.Axis{Label: d.Metric}, Y: plot.Axis{Label: strings.Join(by, ", ")}}
-	equal, others := plot.Series{Label: "best or not significantly worse", Hue: 1}, plot.Series{Label: "worse", Hue: 2, Style: 1}
-	undecided := plot.Series{Label: "undecided", Hue: 3, Style: 2}
+	equal, others := plot.Series{Label: "best or contender", Hue: 1}, plot.Series{Label: "worse", Hue: 2, Style: 1}
+	undecided := plot.Series{Label: "distant contender", Hue: 3, Style: 2}
 	known := false // whether there are intervals
 	for _, s := range slices.Backward(list) {
 		at := float64(len(f.Y.Names))

@@ -2,16 +2,18 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"swath/results"
 	"swath/results/analysis"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
-// answer summarizes the results in a few sentences.
-func (s *Sweep) answer() string {
-	text := s.best()
+// answer completes the text about the winner with the state of the sweep, or replaces it if there is no winner.
+func (s *Sweep) answer(winner string) string {
+	text := s.best(winner)
 	ended := s.Counts.Ended()
 	if ended == 0 || s.Total >= 0 && ended >= s.Total {
 		return text
@@ -26,8 +28,8 @@ func (s *Sweep) answer() string {
 	return fmt.Sprintf("%s The sweep is still running, and %d%s have ended.", text, ended, of)
 }
 
-// best names the best configuration, or explains why there is none.
-func (s *Sweep) best() string {
+// best returns the text about the winner, or explains why there is none.
+func (s *Sweep) best(winner string) string {
 	finished := int(s.digest.Counts.Finished)
 	switch {
 	case len(s.Rows) == 0:
@@ -43,30 +45,48 @@ func (s *Sweep) best() string {
 	case s.labelled.Answer == "":
 		return fmt.Sprintf("%s finished, but none has a finite value of %s.", times(finished, "trial"), s.data.Metric)
 	}
-	if over := s.digest.Limited(); over != "" {
-		return s.labelled.Headline() + " " + over + "."
-	}
-	return s.labelled.Headline()
+	return winner
 }
 
-// card returns the lines of the terminal's summary, for a sweep with one winner. It has no rows for other sweeps.
+// card returns the labeled lines of the summary.
 func (s *Sweep) card() (t Table) {
-	c, best := s.labelled, s.digest.Best
-	if best == nil || s.digest.Alike || c.Answer == "" || c.Parts != nil || c.Goals != nil || s.MayBe.WithholdWinner() {
-		return t
-	}
-	add := func(label string, texts ...string) {
-		if text := strings.TrimSpace(strings.Join(texts, " ")); text != "" {
-			t.Rows = append(t.Rows, []string{label, strings.ReplaceAll(text, "`", "")}) // a cell has no markup
+	add := func(label, text string) {
+		if text != "" {
+			t.Rows = append(t.Rows, []string{capitalize(label), strings.ReplaceAll(text, "`", "")}) // a cell has no markup
 		}
 	}
-	add("Best trial", fmt.Sprintf("%s/%d", s.Name, best.Index))
-	for _, line := range c.ScoreLines("") {
-		add(strings.ToUpper(line.Label[:1])+line.Label[1:], line.Text)
+	c := s.labelled
+	lines := c.Lines()
+	if s.hasOneWinner() {
+		add("best trial", fmt.Sprintf("%s/%d", s.Name, s.digest.Best.Index))
+		add("parameters", c.Configurations[0].Label)
+		add("model", strings.Join(s.Model, ", "))
+		lines = append(c.ScoreLines(""), lines...)
 	}
-	add("Model", strings.Join(s.Model, ", "))
-	add("Notes", append([]string{c.Remarks()}, c.MainNotes()...)...)
+	for _, line := range lines {
+		add(line.Label, line.Text)
+	}
+	add("constraints", s.digest.Limited())
 	return t
+}
+
+func (s *Sweep) hasOneWinner() bool {
+	return s.digest.Best != nil && !s.digest.Alike && s.found.Parts == nil && s.found.Goals == nil
+}
+
+func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+
+// effects returns the main effects, except the plain differences that a claim measures. An effect's interval is corrected for all
+// comparisons and a claim's is not, so one difference would have two intervals.
+func (s *Sweep) effects() []string {
+	list := s.labelled.MainEffects()
+	for _, e := range s.labelled.Effects {
+		isClaimed := slices.ContainsFunc(s.Claims, func(c spec.Claim) bool { return c.Parameter == e.Parameter && len(c.At) == 0 })
+		if isClaimed {
+			list = slices.DeleteFunc(list, func(text string) bool { return text == e.Sentence && strings.HasSuffix(text, " than "+e.Worse) })
+		}
+	}
+	return list
 }
 
 // conclude computes the summary, and reads the curves that decide it.

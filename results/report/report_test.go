@@ -116,7 +116,8 @@ func lossOf(p sweeps.Params) float64 {
 func TestReportAnswers(t *testing.T) {
 	page, markdown := both(t, sweep(t, seeds, 9, reports("loss", lossOf)))
 	for _, want := range []string{
-		"# Which rate is best?\n", "**The best configuration is lr=0.2, with the lowest loss 0.93", "The difference from lr=0.1 is not statistically significant.", "Small ones are slow.",
+		"# Which rate is best?\n", "**The best configuration has loss 0.93", "| Parameters | lr=0.2 |",
+		"| Ranking | 1 contender is not significantly worse", "| 3, contender |", "Small ones are slow.",
 		"| lr | 0.1, 0.2, 0.3 |", "| seed | 3 seeds per configuration |", "data=mnist", "![curves](pictures/curves.svg)", "\n## Results\n", "![scatter](pictures/scatter.svg)",
 		"None. Every trial finished on its first attempt", "| Program | train.py |", "| Data | mnist |", "| Machines | box |",
 		"2026-05-04 10:00 to 10:01 UTC; the trials took 9 min 0 s together", "repeat: 3\n",
@@ -217,7 +218,7 @@ parameters:
   momentum: {values: [0.9, 0.99], when: optimizer == "sgd"}
 `
 	page, markdown := both(t, sweep(t, file, 4, reports("loss", func(p sweeps.Params) float64 { return float64(len(p)) })))
-	if !strings.Contains(markdown, "The best configuration is no momentum, optimizer=adam,") || strings.Contains(markdown+page, "null") {
+	if !strings.Contains(markdown, "| Parameters | no momentum, optimizer=adam |") || strings.Contains(markdown+page, "null") {
 		t.Errorf("the report says\n%s", markdown)
 	}
 }

@@ -1,17 +1,19 @@
 package tabular
 
 import (
+	"slices"
 	"strings"
 
 	"swath/internal/lazyregexp"
 )
 
-// verbatim matches the lines that users paste or search for, or that quote a file.
+// verbatim matches the lines that users paste, or that quote a file.
 var verbatim = lazyregexp.New(`^ +(swath|ssh|command:|@reboot) ` + // an indented command
 	`|^printed: ` + // a line of a script's output
-	`|^ *\d* \| ` + // the gutter of a source line
-	`|file: [\w.-]+: |: [\w.-]+: [\[{]` + // an entry for the sweep file, after its introduction
-	`|\b(exit code \d+|killed by SIG\w+): |^ *trial \d+ failed\b|^ +trial \d+( and \d+ more)?(,.* on worker \S+)?: `) // a script's error
+	`|^ *\d* \| `) // the gutter of a source line
+
+// fileEntry matches an entry for the sweep file, after its introduction.
+var fileEntry = lazyregexp.New(`.file: ([\w.-]+: .*)|: ([a-z\d_.-]+: [\[{].*)`)
 
 // margin is the width of the labels of a summary.
 const margin = len("best trial: ")
@@ -28,7 +30,7 @@ func Labeled(label, text string) string {
 
 // Wrap breaks a line of prose between words, and indents the lines after the first. What users copy stays in one line, even if that is
 // too wide: text in backquotes, quotes, braces or brackets, and everything after two spaces, such as the columns of a table.
-// A line with an entry for the sweep file or with a script's error is not broken at all.
+// So does the rest of a line from an entry for the sweep file on.
 func Wrap(line string, width int) []string {
 	if width <= 0 || Width(line) <= width || verbatim().MatchString(line) {
 		return []string{line}
@@ -39,11 +41,12 @@ func Wrap(line string, width int) []string {
 	if label := labelPrefix().FindString(line); len(label) == margin {
 		current, rest, indent = label, line[margin:], Labeled("", "")
 	}
+	entry := fileEntry().FindStringSubmatch(line)
 	var lines []string
 	for first := true; rest != ""; first = false {
 		word := strings.TrimLeft(rest, " ")
 		space := rest[:len(rest)-len(word)]
-		if len(space) < 2 {
+		if len(space) < 2 && !slices.Contains(entry, word) {
 			word = word[:wordEnd(word)]
 		}
 		if rest = rest[len(space)+len(word):]; !first && word != "" && Width(current+space+word) > width {

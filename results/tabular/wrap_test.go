@@ -24,19 +24,30 @@ func TestWrap(t *testing.T) {
 	}
 }
 
-func TestWrapKeepsEntriesAndErrorsWhole(t *testing.T) {
+func TestWrapKeepsEntriesWhole(t *testing.T) {
+	for introduction, entry := range map[string]string{
+		"To choose number 2, add to the sweep file: ":                    "metrics: [{name: Rate, read: '#] #-# sec # MBytes {} Mbits/sec # total'}]",
+		"hint: to give each trial its own copy, add to the sweep file: ": `outputs: ["saved models", "log[0-9]*"]`,
+		"hint: add to the sweep file: ":                                  "setup: pip install -r requirements.txt",
+		"hint: and: ":                                                    `save_dir: {value: "${artifacts}"}`,
+		"  ":                                                             "@reboot sh ~/.swath/up/boot.sh",
+	} {
+		if got := Wrap(introduction+entry, 20); got[len(got)-1] != "  "+entry {
+			t.Errorf("wrapped to %q", got)
+		}
+	}
+}
+
+func TestWrapBreaksErrorsBetweenWords(t *testing.T) {
 	for _, line := range []string{
-		"To choose number 2, add to the sweep file: metrics: [{name: Rate, read: '#] #-# sec # MBytes {} Mbits/sec # total'}]",
-		`hint: to give each trial its own copy, add to the sweep file: outputs: ["saved models", "log[0-9]*"]`,
-		"hint: add to the sweep file: setup: pip install -r requirements.txt",
-		`hint: and: save_dir: {value: "${artifacts}"}`,
 		"paused: 10 trials failed with exit code 1: NameError: name 'momentum' is not defined",
 		"  trial 3 and 2 more, all on worker gpu1: the script reported that its data is missing",
-		"trial 3 failed: the script reported that its data is missing",
-		"  @reboot sh ~/.swath/up/boot.sh",
+		"trial 3 failed: exit code 1: OSError: [Errno 28] No space left on device",
 	} {
-		if got := Wrap(line, 20); len(got) != 1 {
-			t.Errorf("wrapped to %q", got)
+		for _, part := range Wrap(line, 24) {
+			if Width(part) > 24 {
+				t.Errorf("a terminal would break %q", part)
+			}
 		}
 	}
 }

@@ -20,7 +20,7 @@ func TestReport(t *testing.T) {
 	harness.Swath(t, "report", "rates", "-o", page, "--home", home).Want(t, 0).Stderr(t, page+": the report")
 	harness.Swath(t, "report", "rates", "rates", "-o", text, "--home", home).Want(t, 0).Stderr(t, text+": the report")
 	b, err := os.ReadFile(page)
-	if err != nil || !strings.Contains(string(b), "The best configuration is lr=") {
+	if err != nil || !strings.Contains(string(b), "The best configuration has ") {
 		t.Errorf("the page does not tell the best: %v\n%.2000s", err, b)
 	}
 	if b, err = os.ReadFile(text); err != nil || !strings.Contains(string(b), "](my%20report-figures/rates-curves.svg)") {
