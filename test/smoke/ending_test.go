@@ -65,7 +65,7 @@ func TestEndingsAreShort(t *testing.T) {
 			accuracy + "method: grid", "lr: {values: [0.02, 0.1]}, width: {values: [4, 8, 16, 32, 64, 128], role: separate}",
 			nil, 0, 5, 0, "\n... and 1 more:",
 		},
-		"failures": {accuracy + "method: grid", listed + ", width: {values: [64, 128, 0]}", nil, 1, 5, 1, "and 2 more: exit code 1: ValueError: the width of a hidden layer must be a positive integer, but it is 0\n"},
+		"failures": {accuracy + "method: grid", listed + ", width: {values: [64, 128, 0]}", nil, 1, 5, 1, "and 2 more: exit code 1: ValueError: the width of a hidden layer must"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -80,6 +80,9 @@ func TestEndingsAreShort(t *testing.T) {
 			piped := harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, c.code)
 			if c.then != nil {
 				piped = harness.Swath(t, append(c.then, "--home", home, "--http", "off")...).Want(t, c.code)
+			}
+			if name == "failures" { // users search logs for an error
+				piped.Stdout(t, "the width of a hidden layer must be a positive integer, but it is 0\n")
 			}
 			var screen, remarks bytes.Buffer
 			cli.Run(t.Context(), []string{"watch", "s", "--home", home}, strings.NewReader(""), console.NewFakeTerminal(&screen, 80, 24), &remarks)
@@ -106,8 +109,8 @@ func checkEnding(t *testing.T, kind, ending string, rows, winners int) {
 	height, seen := 0, map[string]bool{}
 	for line := range strings.SplitSeq(strings.TrimSpace(ending), "\n") {
 		height += max(1, (tabular.Width(line)+79)/80)
-		isError := strings.HasPrefix(line, "  trial ") // users search for it
-		if tabular.Width(line) > 80 && !isError && (kind != "pipe" || !strings.HasPrefix(line, "best trial")) {
+		isSearched := strings.HasPrefix(line, "  trial ") || strings.HasPrefix(line, "best trial")
+		if tabular.Width(line) > 80 && (kind != "pipe" || !isSearched) {
 			t.Errorf("the %s would break a word of %q", kind, line)
 		}
 		if len(line) > 30 && seen[line] {
