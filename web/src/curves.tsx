@@ -4,7 +4,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { isOver, trialName } from './api'
 import { colors } from './colors'
 import { type Curve, type Mean, type Means, columnsOf, diverged, fewPoints, loadCurves, loadMeans, smooth, valueAt } from './curvedata'
-import { type Column, nameOf } from './column'
+import { type Column, byImportance, nameOf } from './column'
 import { Density, pictureOf } from './density'
 import { Check, type Drag, Figure, type Frame, Over, Select, Smoothing, axes, bubble, cut, letter, noteOutside, placeOn, told } from './figure'
 import { number, plural, whole } from './format'
@@ -29,7 +29,7 @@ interface Zoom {
   y: [number, number]
 }
 
-export function Curves({ model, metrics }: { model: Model; metrics: string[] }) {
+export function Curves({ model, important, metrics }: { model: Model; important: string[]; metrics: string[] }) {
   const usual = metrics.includes(model.objective) ? model.objective : (metrics[0] ?? '')
   const [metric, setMetric] = useView('metric', usual)
   const [axis, setAxis] = useView('x', 'step')
@@ -207,7 +207,7 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
     pen.fill()
     bubble(pen, width, px, Math.min(Math.max(py, d.frame.y + 30), d.frame.y + d.frame.h), [
       `${trialName(model.sweep, c.index)}: ${number(v)} at ${placeOn(axis, at, steps)}`,
-      ...model.parameters.slice(0, 4).map((p) => told(nameOf(p), model.text(p, model.row(c.index)))),
+      ...byImportance(model.parameters, important).slice(0, 4).map((p) => told(nameOf(p), model.text(p, model.row(c.index)))),
     ])
   }
 

@@ -11,38 +11,57 @@ import { plural, whole } from './format'
 import { type Model } from './model'
 import { backToFront, layersOf, painterOf } from './paint'
 import { type Pen } from './pen'
-import { type Placed, between, once, placed } from './scale'
+import { type Placed, between, extent, once, placed } from './scale'
 
 // An axis is a band, and the names of its values are inside. Lines end at its left edge and go on at its right edge, so that they cross
-// no text.
+// no text. A trial without a value passes through a box below the band, because any place in the band would suggest a value.
 interface Axis extends Placed {
   column: Column
   x: number
   end: number
+  incomplete: boolean // whether some trial has no value
   ticks: { at: number; text: string }[]
 }
 
 const top = 34
-const bottom = 14
+const bandHeight = 222
+const missing = { at: -0.12, text: 'n/a', height: 18 } // the box for trials without a value
 const most = () => (innerWidth < 600 ? 4 : 12) // axes that fit beside each other
 const fewLines = 1200 // up to this many trials are drawn as lines, more as a density
 const wide = 3 // width of a cell of the density in pixels; the height is one pixel
 
-// parallelAxes omits seeds. They explain nothing, and the line of a trial without one would not reach the objective.
+const y = (at: number) => top + bandHeight * (1 - at)
+const placeAt = (py: number) => 1 - (py - top) / bandHeight
+const placeOf = (a: Axis, row: number) => (Number.isFinite(a.at[row]) ? a.at[row]! : missing.at)
+const isIncomplete = once((c, _rows, m) => !placed(m, c).at.every(Number.isFinite))
+
+// onlyValue is the value of a column that has no other, such as an option that an extension added.
+const onlyValue = once((c, rows) => {
+  const [low, high] = extent(c.values, rows)
+  return low === high && !c.texts ? low : undefined
+})
+
+// parallelAxes omits seeds, which explain nothing.
 export const parallelAxes = (model: Model): Column[] => model.axes.filter((c) => !model.averaged.includes(c))
 
 export function Parallel({ model, important }: { model: Model; important: string[] }) {
-  const shown = useRef<{ axes: Axis[]; height: number }>({ axes: [], height: 1 })
+  const shown = useRef<Axis[]>([])
 
-  const axesOf = (width: number, height: number): Axis[] => {
-    const [all, { objectives }] = [parallelAxes(model), model]
-    const fitting = Math.max(1, most() - objectives.length)
-    const columns = [...(all.length <= fitting ? all : byImportance(all, important).slice(0, fitting)), ...objectives]
+  const fitting = () => Math.max(1, most() - model.objectives.length)
+  // The most important parameter is beside the objective, where its effect can be seen.
+  const columnsOf = () => [...byImportance(parallelAxes(model), important).slice(0, fitting()).reverse(), ...model.objectives]
+
+  const axesOf = (width: number): Axis[] => {
+    const columns = columnsOf()
     const letters = Math.max(4, Math.floor(width / columns.length / 2 / letter)) // of a value's name: at most half of the width is for names
     const list = columns.map((column) => {
       const place = placed(model, column)
-      const ticks = place.scale.ticks(Math.floor(height / 28)).map((t) => ({ ...t, text: column.texts ? cut(t.text, letters) : t.text }))
-      return { ...place, column, ticks, wide: Math.max(2, ...ticks.map((t) => t.text.length)) * letter + 12 }
+      const only = onlyValue(model, column)
+      const marks = only === undefined ? place.scale.ticks(Math.floor(bandHeight / 28)) : [{ at: place.scale.at(only), text: model.format(column, only) }]
+      const ticks = marks.map((t) => ({ ...t, text: column.texts ? cut(t.text, letters) : t.text }))
+      const incomplete = isIncomplete(model, column)
+      if (incomplete) ticks.push(missing)
+      return { ...place, column, incomplete, ticks, wide: Math.max(2, ...ticks.map((t) => t.text.length)) * letter + 12 }
     })
     const room = (width - list.reduce((sum, a) => sum + a.wide, 0)) / (list.length - 1)
     let x = 0
@@ -54,11 +73,9 @@ export function Parallel({ model, important }: { model: Model; important: string
   }
 
   const paint = useMemo(
-    () => (pen: Pen, width: number, height: number) => {
-      const h = height - top - bottom
-      const axes = axesOf(width, h)
-      shown.current = { axes, height }
-      const y = (at: number) => top + h * (1 - at)
+    () => (pen: Pen, width: number) => {
+      const axes = axesOf(width)
+      shown.current = axes
       const lines = model.passing
       if (lines <= fewLines) {
         const rows = backToFront(model, model.shown)
@@ -67,12 +84,12 @@ export function Parallel({ model, important }: { model: Model; important: string
         pen.globalAlpha = lines > 400 ? 0.5 : lines > 60 ? 0.75 : 1
         for (const row of rows) {
           pen.strokeStyle = color(row)
-          path(pen, axes, y, row)
+          path(pen, axes, row)
         }
         pen.globalAlpha = 1
       } else {
-        const picture = pictureOf(layersOf(model, model.shown), (rows) => crowd(model, rows, axes, width, h))
-        pen.drawImage(picture, 0, top, picture.width * wide, h)
+        const picture = pictureOf(layersOf(model, model.shown), (rows) => crowd(model, rows, axes, width))
+        pen.drawImage(picture, 0, top, picture.width * wide, picture.height)
       }
       pen.font = font()
       axes.forEach((a, i) => {
@@ -80,7 +97,8 @@ export function Parallel({ model, important }: { model: Model; important: string
         const middle = (a.x + a.end) / 2
         pen.fillStyle = colors.faint
         pen.globalAlpha = 0.6
-        pen.fillRect(a.x, top, a.end - a.x, h)
+        pen.fillRect(a.x, top, a.end - a.x, bandHeight)
+        if (a.incomplete) pen.fillRect(a.x, y(missing.at) - missing.height / 2, a.end - a.x, missing.height)
         pen.globalAlpha = 1
         pen.textBaseline = 'top'
         pen.textAlign = i === 0 ? 'left' : last ? 'right' : 'center'
@@ -108,21 +126,18 @@ export function Parallel({ model, important }: { model: Model; important: string
     [model, important.join()],
   )
 
-  const path = (pen: Pen, axes: Axis[], y: (at: number) => number, row: number) => {
+  const path = (pen: Pen, axes: Axis[], row: number) => {
     pen.beginPath()
-    let down = false
-    for (const a of axes) {
-      const at = a.at[row]!
-      if (down && at - at === 0) pen.lineTo(a.x, y(at))
-      down = at - at === 0
-      pen.moveTo(a.end, y(at))
+    for (let i = 1; i < axes.length; i++) {
+      const [from, to] = [axes[i - 1]!, axes[i]!]
+      pen.moveTo(from.end, y(placeOf(from, row)))
+      pen.lineTo(to.x, y(placeOf(to, row)))
     }
     pen.stroke()
   }
 
-  const over = (pen: Pen, width: number, height: number, drag: Drag | null) => {
-    const { axes } = shown.current
-    const y = (at: number) => top + (height - top - bottom) * (1 - at)
+  const over = (pen: Pen, width: number, _height: number, drag: Drag | null) => {
+    const axes = shown.current
     if (drag) {
       const a = nearest(drag.x0)
       if (!a) return
@@ -136,33 +151,33 @@ export function Parallel({ model, important }: { model: Model; important: string
       if (row < 0) continue
       pen.strokeStyle = colors.paper
       pen.lineWidth = 5
-      path(pen, axes, y, row)
+      path(pen, axes, row)
       pen.strokeStyle = colors.accent
       pen.lineWidth = 2.2
-      path(pen, axes, y, row)
+      path(pen, axes, row)
     }
     const last = axes[axes.length - 1]
-    if (model.hover >= 0 && last) bubble(pen, width, last.x, y(last.at[model.hover]! || 0), [trialName(model.sweep, model.index(model.hover)), told(nameOf(last.column), model.text(last.column, model.hover))])
+    if (model.hover >= 0 && last) bubble(pen, width, last.x, y(placeOf(last, model.hover)), [trialName(model.sweep, model.index(model.hover)), told(nameOf(last.column), model.text(last.column, model.hover))])
   }
 
   const nearest = (x: number): Axis | undefined => {
-    const { axes } = shown.current
+    const axes = shown.current
     const away = (a: Axis) => Math.abs((a.x + a.end) / 2 - x)
     return [...axes].sort((a, b) => away(a) - away(b))[0]
   }
 
   // move finds the line under the pointer, between the two axes beside it.
   const move = (px: number, py: number) => {
-    const { axes, height } = shown.current
-    const i = Math.max(0, Math.min(axes.length - 2, axes.findIndex((a) => a.x > px) - 1))
+    const axes = shown.current
+    const i = Math.max(0, Math.min(axes.length - 2, axes.filter((a) => a.x <= px).length - 1))
     const [a, b] = [axes[i], axes[i + 1]]
     if (!a || !b) return
     const part = Math.min(1, Math.max(0, (px - a.end) / (b.x - a.end)))
-    const wanted = 1 - (py - top) / (height - top - bottom)
-    let best = 8 / (height - top - bottom)
+    const wanted = placeAt(py)
+    let best = 8 / bandHeight
     let row = -1
     for (const r of model.shown) {
-      const away = Math.abs(a.at[r]! * (1 - part) + b.at[r]! * part - wanted)
+      const away = Math.abs(placeOf(a, r) * (1 - part) + placeOf(b, r) * part - wanted)
       if (away < best) {
         best = away
         row = r
@@ -173,19 +188,19 @@ export function Parallel({ model, important }: { model: Model; important: string
 
   const drop = (d: Drag) => {
     const a = nearest(d.x0)
-    if (!a) return
-    const part = (py: number) => 1 - (py - top) / (shown.current.height - top - bottom)
-    model.brush(a.column.name, between(a.scale, part(d.y0), part(d.y1)))
+    const belowBand = Math.min(d.y0, d.y1) > y(0)
+    if (!a || belowBand) return
+    model.brush(a.column.name, between(a.scale, placeAt(d.y0), placeAt(d.y1)))
   }
 
-  const left = model.axes.length - (most() - 1)
+  const left = parallelAxes(model).length - fitting()
   return (
     <Figure
       wide
       title="Parallel coordinates"
       name={`${model.sweep}-parallel`}
       label={`${plural(model.passing, 'trial')} over ${model.parameters.map((p) => p.label).join(', ')}`}
-      height={270}
+      height={Math.ceil(y(missing.at) + missing.height / 2)}
       model={model}
       draw={paint}
       over={over}
@@ -202,6 +217,7 @@ export function Parallel({ model, important }: { model: Model; important: string
       drop={drop}
       note={
         'Drag along an axis to filter. Click the range to remove it.' +
+        (columnsOf().some((c) => isIncomplete(model, c)) ? ` Trials without a value are at ${missing.text}.` : '') +
         (model.passing > fewLines ? ` All ${whole(model.passing)} trials are drawn. Denser areas have stronger colors.` : '') +
         (left > 0 ? ` Not shown: ${plural(left, 'less important parameter')}.` : '')
       }
@@ -217,31 +233,28 @@ function brushPlaces(a: Axis, low: number, high: number): [number, number] {
   return [low === -Infinity ? 0 : a.scale.at(low), high === Infinity ? 1 : a.scale.at(high)]
 }
 
-const levels = 74 // different heights on an axis of a density
+const levels = 83 // different heights in a density, from the top of a band to the box below it
 
-// levelOf returns the height of each trial on an axis, as a level; -1 for trials without a value.
+// levelOf returns the height of each trial on an axis, as a level. Trials without a value have the last level.
 const levelOf = once((c, rows, m) => {
   const { at } = placed(m, c)
+  const bandLevels = (levels - 1) / (1 - missing.at)
   const out = new Int8Array(rows)
-  for (let r = 0; r < rows; r++) out[r] = at[r]! - at[r]! === 0 ? Math.min(levels - 1, Math.max(0, Math.floor((1 - at[r]!) * levels))) : -1
+  for (let r = 0; r < rows; r++) out[r] = Number.isFinite(at[r]) ? Math.round((1 - Math.min(1, Math.max(0, at[r]!))) * bandLevels) : levels - 1
   return out
 })
 
 // crowd draws the lines of thousands of trials as a density. Between two axes, a line depends only on its two levels. So trials
 // with the same two levels are added up first, and drawn as one line.
-function crowd(model: Model, rows: Int32Array, axes: Axis[], width: number, height: number): Density {
-  const d = new Density(Math.ceil(width / wide), height)
+function crowd(model: Model, rows: Int32Array, axes: Axis[], width: number): Density {
+  const d = new Density(Math.ceil(width / wide), Math.ceil(y(missing.at) - top))
   const { shade } = model
   const weights = new Float64Array(levels * levels)
   const scale = (d.height - 1) / (levels - 1)
   for (let i = 0; i + 1 < axes.length; i++) {
     const [a, b] = [levelOf(model, axes[i]!.column), levelOf(model, axes[i + 1]!.column)]
     weights.fill(0)
-    for (const r of rows) {
-      const from = a[r]!
-      const to = b[r]!
-      if (from >= 0 && to >= 0) weights[from * levels + to]! += weigh(shade[r]!)
-    }
+    for (const r of rows) weights[a[r]! * levels + b[r]!]! += weigh(shade[r]!)
     const [x0, x1] = [Math.floor(axes[i]!.end / wide), Math.floor(axes[i + 1]!.x / wide)]
     for (let k = 0; k < weights.length; k++) if (weights[k]) d.line(x0, x1, Math.floor(k / levels) * scale, (k % levels) * scale, weights[k]!)
   }

@@ -27,7 +27,7 @@ export function SeedButtons({ sweep, found }: { sweep: SweepDetails; found: Answ
           by={sweep.by}
           title="Settle the winner"
           action="Add seeds"
-          text={`This adds seeds to the best configuration and its rivals until no other can be meaningfully better, at most ${plural(most, 'trial')}. Three fresh seeds then give an unbiased value. Unless the sweep file sets it under “settle”, the tolerance is the standard deviation between seeds. You can cancel at any time.`}
+          text={`This adds seeds to the best configuration and its contenders until no other can be meaningfully better, at most ${plural(most, 'trial')}. Three fresh seeds then give an unbiased value. Unless the sweep file sets it under “settle”, the tolerance is the standard deviation between seeds. You can cancel at any time.`}
           run={() => post(`${sweepPath(sweep.id)}/settle`, {})}
         />
       )}

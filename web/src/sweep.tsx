@@ -248,13 +248,13 @@ export function Figures({ model, important, running, alive, warnings = [], scatt
       <ResultWarnings warnings={warnings} />
       <div class="answer overview">
         {summary}
-        {model.singleValued ? <SearchProgress model={model} height={300} /> : (running || model.metrics.some((m) => m.values.some((v) => v === v))) && <Curves model={model} metrics={metrics} />}
+        {model.singleValued ? <SearchProgress model={model} height={300} /> : (running || model.metrics.some((m) => m.values.some((v) => v === v))) && <Curves model={model} important={important} metrics={metrics} />}
         {several && <Leaderboard model={model} important={important} />}
       </div>
       {failures}
       <div class="views alone first">
         {curves.some((m) => m !== 'epoch' && m !== model.result.label) && <SweepMetrics model={model} metrics={curves} />}
-        <Table model={model} alive={alive} />
+        <Table model={model} important={important} alive={alive} />
       </div>
       {children}
       <div class={several ? 'views' : 'views alone'}>

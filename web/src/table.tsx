@@ -2,7 +2,7 @@
 
 import { useMemo, useRef, useState } from 'preact/hooks'
 import { isJoint, post, query, sweepPath, trialPath } from './api'
-import { type Column, nameOf } from './column'
+import { type Column, byImportance, nameOf } from './column'
 import { meant } from './comparisons'
 import { duration, plural, whole } from './format'
 import { Link } from './link'
@@ -16,7 +16,7 @@ const rowHeight = 25
 const ahead = 5 // extra rows above and below the visible rows
 const mostRows = 500_000 // browsers limit the height of an element
 
-export function Table({ model, alive }: { model: Model; alive: boolean }) {
+export function Table({ model, important, alive }: { model: Model; important: string[]; alive: boolean }) {
   const [sort, setSort] = useView('sort', '')
   const box = useRef<HTMLDivElement>(null)
   const [top, setTop] = useState(0)
@@ -27,7 +27,7 @@ export function Table({ model, alive }: { model: Model; alive: boolean }) {
 
   useChanges(model, ['data', 'filter', 'hover', 'select'])
 
-  const columns = useMemo(() => {
+  const csvColumns = useMemo(() => {
     const best = model.best
     const failed = model.column('error')
     const limits = model.limits
@@ -42,6 +42,11 @@ export function Table({ model, alive }: { model: Model; alive: boolean }) {
     if (innerWidth < 600) outcome.reverse() // the result must be visible without scrolling
     return [model.column('index'), ...outcome, ...parameters, ...metrics, ...marks, ...tail, ...(limits?.texts?.some(Boolean) ? [limits] : []), ...(failed.texts?.some(Boolean) ? [failed] : [])]
   }, [model, model.dataVersion])
+  // The important parameters are visible without scrolling. Like the rows, the columns do not move away from a click.
+  const parameterOrder = useRef(important)
+  if (inside.current.size === 0) parameterOrder.current = important
+  const parameters = byImportance(csvColumns.filter((c) => c.of === 'parameter'), parameterOrder.current)
+  const columns = csvColumns.map((c) => (c.of === 'parameter' ? parameters.shift()! : c))
 
   const key = sort.replace(/^-/, '')
   const by = columns.find((c) => c.name === key)
@@ -90,7 +95,7 @@ export function Table({ model, alive }: { model: Model; alive: boolean }) {
         <h2>Trials</h2>
         <span class="quiet">{model.passing === model.rows ? whole(model.rows) : `${whole(model.passing)} of ${whole(model.rows)}`}, {by ? `by ${nameOf(by)}` : model.judged ? 'best first' : 'by index'}{all.length > rows.length && `; only the first ${whole(rows.length)} are listed, use the filter to see others`}</span>
         {changed && <button class="quiet" onClick={changed}>The order has changed: sort again</button>}
-        <a class="save" download={`${model.sweep}.csv`} href={rooted(`${sweepPath(model.sweep)}/trials${query({ format: 'csv', columns: columns.map((c) => (c === model.best ? model.result : c).name).join(), where: model.expression(meant(where)), sort: by ? sort : '' })}`)}>CSV</a>
+        <a class="save" download={`${model.sweep}.csv`} href={rooted(`${sweepPath(model.sweep)}/trials${query({ format: 'csv', columns: csvColumns.map((c) => (c === model.best ? model.result : c).name).join(), where: model.expression(meant(where)), sort: by ? sort : '' })}`)}>CSV</a>
       </header>
       <div class="table" ref={box} tabIndex={0} role="region" aria-label="Trials, navigable with the arrow keys" onScroll={(e) => setTop(e.currentTarget.scrollTop)} onKeyDown={keys}>
         <table aria-rowcount={rows.length + 1} style={{ width: `calc(${widths.reduce((sum, w) => sum + w, 0)}ch + ${widths.length * 16}px)` }}>
