@@ -1,13 +1,13 @@
 // The summary of a sweep: its best configuration, how certain that is, and the effect of each parameter. The coordinator computes it.
 
-import { type ComponentChildren } from 'preact'
-import { type Answer, type Effect, type Importances, type Setting, type SweepDetails, type Winner, trialPath } from './api'
-import { nameOf } from './column'
-import { apart, duration, flat, number, plural, shortNames, telling, value, whole, within } from './format'
+import { type ComponentChildren, Fragment } from 'preact'
+import { type Answer, type Effect, type Importances, type Line, type Setting, type SweepDetails, type Winner, trialPath } from './api'
+import { byImportance } from './column'
+import { apart, flat, number, plural, shortNames, telling, value, whole, within } from './format'
 import { ImportanceChart } from './importance'
 import { called, factorOf } from './labels'
 import { Link } from './link'
-import { Kind, type Model } from './model'
+import { type Model } from './model'
 import { OtherMetrics } from './others'
 import { useChanges, useTheme } from './parts'
 import { Parts } from './partstable'
@@ -32,13 +32,14 @@ interface Props {
   sweep: SweepDetails
   found: Answer | null
   winners: Winner[]
+  important: string[]
 }
 
 // A doubt about a recorded curve is only a warning.
 const withholdsWinner = (sweep: SweepDetails): boolean => sweep.in_doubt && !sweep.may_be?.[0]?.curve
 
 // Summary is the card with the main result.
-export function Summary({ model, sweep, found, winners }: Props) {
+export function Summary({ model, sweep, found, winners, important }: Props) {
   useChanges(model, ['data', 'filter'])
   const settings = ranking(found)
   if (withholdsWinner(sweep)) {
@@ -49,17 +50,17 @@ export function Summary({ model, sweep, found, winners }: Props) {
   if (found?.tradeoffs) {
     return <section><h2>{title(found, 'Pareto front')}<span>{whole(found.tradeoffs.length)} of {plural(found.count, 'configuration')}</span></h2><Tradeoffs model={model} found={found} /></section>
   }
-  if (found && settings.length > 0) return <Best model={model} sweep={sweep} found={found} settings={settings} winner={winners.find((w) => w.best_trial === settings[0]!.best_trial)} />
+  if (found && settings.length > 0) return <Best model={model} sweep={sweep} found={found} settings={settings} important={important} winner={winners.find((w) => w.best_trial === settings[0]!.best_trial)} />
   return <section><h2>{title(found)}</h2>{found?.answer || found?.for ? <p>{found.answer || 'No trial has a result yet.'}</p> : <SoFar model={model} winner={winners[0]} />}</section>
 }
 
 // Details has the cards below the summary: the progress of a search, and the effects of the parameters.
-export function Details({ model, sweep, found, winners, importances }: Props & { importances: Importances | null }) {
+export function Details({ model, sweep, found, winners, important, importances }: Props & { importances: Importances | null }) {
   useChanges(model, ['data', 'filter'])
   useTheme()
   if (!found || withholdsWinner(sweep)) return null
   if (found.parts) {
-    const parts = found.parts.map((part) => <Details key={part.for} model={model} sweep={sweep} found={part} winners={winners} importances={null} />)
+    const parts = found.parts.map((part) => <Details key={part.for} model={model} sweep={sweep} found={part} winners={winners} important={important} importances={null} />)
     return <><div class="answer cards"><ImportanceChart found={importances} /></div>{parts}</>
   }
   const settings = ranking(found)
@@ -70,7 +71,7 @@ export function Details({ model, sweep, found, winners, importances }: Props & {
   return (
     <>
       <div class="answer cards">
-        {found.for && <Summary model={model} sweep={sweep} found={found} winners={winners} />}
+        {found.for && <Summary model={model} sweep={sweep} found={found} winners={winners} important={important} />}
         {found.tradeoffs && <Scatter model={model} important={[]} />}
         {settings.length > 0 && sweep.method !== 'grid' && !found.for && model.rows > 2 && !model.singleValued && <SearchProgress model={model} />}
         {settings.length > 0 && <ImportanceChart found={importances} />}
@@ -91,19 +92,16 @@ function SoFar({ model, winner }: { model: Model; winner: Winner | undefined }) 
   return <p class="headline"><b>{model.text(model.result, row)}</b> {called(model.objective)} <Link to={trialPath(model.sweep, model.index(row))}>trial {model.index(row)}</Link> <span class="quiet">so far</span></p>
 }
 
-function Best({ model, sweep, found, settings, winner }: { model: Model; sweep: SweepDetails; found: Answer; settings: Setting[]; winner: Winner | undefined }) {
+function Best({ model, sweep, found, settings, important, winner }: { model: Model; sweep: SweepDetails; found: Answer; settings: Setting[]; important: string[]; winner: Winner | undefined }) {
   const best = settings[0]!
   const fresh = found.settle?.value ?? null
   const stated = fresh === null ? best : { mean: fresh * factorOf(found.metric), ci: found.settle!.ci && found.settle!.ci * factorOf(found.metric) }
   const [mean, around] = within(stated.mean!, stated.ci ?? NaN).split(' ± ')
-  const rivals = settings.filter((s) => s.rival)
-  const undecided = rivals.filter((s) => s.undecided).length
   const lost = [[best.diverged, 'diverged'], [best.failed, 'failed'], [best.stopped, 'stopped early']].filter(([n]) => n).map(([n, how]) => `${n} ${how}`)
-  const { budget } = model
   const trial = best.best_trial!
   const values = flat(best.params).filter(([name]) => found.names.includes(name))
+  const chips = byImportance(values.map(([label, v]) => ({ label, v })), important)
   const short = shortNames(values.map(([name]) => name))
-  const others = found.count - 1
   // shown is a value without what all values of the parameter have in common.
   const shown = (name: string, v: unknown) => (typeof v === 'number' ? number(v) : apart([...new Set([value(v), ...settings.map((s) => value(new Map(flat(s.params)).get(name)))])])[0])
   return (
@@ -113,37 +111,33 @@ function Best({ model, sweep, found, settings, winner }: { model: Model; sweep: 
         <b>{stated.ci === null ? telling(settings.slice(0, 10).map((s) => s.mean!))(stated.mean!) : mean}</b>{around && ` ± ${around}`} {called(found.metric)}
         {best.count === 1 ? <Link to={trialPath(model.sweep, trial)}>trial {trial}</Link> : <span class="quiet"> {fresh === null ? plural(best.count, 'trial') : 'fresh seeds'}</span>}
       </p>
-      <p class="chips">{values.map(([name, v]) => <span key={name} title={`${name}=${value(v)}`}>{short.get(name)} <b>{shown(name, v)}</b></span>)}</p>
+      <p class="chips">{chips.map(({ label: name, v }) => <span key={name} title={`${name}=${value(v)}`}>{short.get(name)} <b>{shown(name, v)}</b></span>)}</p>
       <OtherMetrics others={found.others ?? []} />
-      {found.baseline && others > 0 && <Baseline model={model} found={found} rivals={rivals} />}
-      {budget && model.counts[Kind.short]! > 0 && <p>Only configurations that reached {nameOf(budget)} {model.text(budget, model.row(trial))} are ranked.</p>}
       {lost.length > 0 && <p>Of its other trials, {lost.join(', ')}.</p>}
-      {found.settle && <p><Prose text={found.settle.text} /></p>}
-      {others > 0 && !found.identical_seeds && !found.settle && <p>{best.diverged || (best.stopped && !found.short && best.ci === null) ? 'The mean has only the seeds that survived, so it is optimistic.' : best.ci === null ? 'Only one seed was run, so the ranking may be due to noise.' : rivals.length === 0 ? 'The others are significantly worse.' : [rivals.length > undecided && `Not significantly worse: ${whole(rivals.length - undecided)} of ${plural(others, 'other configuration')}.`, undecided > 0 && `Far behind, but undecided because of noise: ${plural(undecided, 'configuration')}.`].filter(Boolean).join(' ')}</p>}
-      {found.card_notes?.map((note) => <p key={note}><Prose text={note} /></p>)}
+      {found.lines && <Lines lines={found.lines} />}
       <p class="buttons">
         <SeedButtons sweep={sweep} found={found} />
         <button onClick={() => void navigator.clipboard.writeText(JSON.stringify(best.params, null, 2))}>Copy parameters</button>
       </p>
       <ModelDownload sweep={sweep.id} index={trial} metric={sweep.metric} stamp={found} anySeed />
       {winner && <Configuration winner={winner} />}
-      {best.count > 1 && <p class="quiet">Mean of each trial's {found.rule}{around && ', with its 95% confidence interval'}.{model.row(trial) >= 0 && <> Its best trial: {model.text(model.result, model.row(trial))}, <Link to={trialPath(model.sweep, trial)}>trial {trial}</Link>.</>}</p>}
-      {found.stopped > 0 && <p class="quiet">{found.short ? 'All trials were stopped early, so their values are from shorter training runs.' : `${plural(found.stopped, 'trial')} stopped early and excluded from means.`}</p>}
-      {found.saved && found.saved.share >= 0.01 && <p class="quiet">Early stopping saved about {Math.min(99, Math.round(100 * found.saved.share))}% of the training{found.saved.seconds >= 1 && ` (${duration(found.saved.seconds)} of trial time)`}.</p>}
+      {best.count > 1 && <p class="quiet">{around && '± is the 95% confidence interval of the mean.'}{model.row(trial) >= 0 && <> Best trial: {model.text(model.result, model.row(trial))}, <Link to={trialPath(model.sweep, trial)}>trial {trial}</Link>.</>}</p>}
     </section>
   )
 }
 
-// Baseline compares the best configuration with the baseline.
-function Baseline({ model, found, rivals }: { model: Model; found: Answer; rivals: Setting[] }) {
-  const { trials, mean, gain, gain_ci } = found.baseline!
-  const link = <Link to={trialPath(model.sweep, trials[0]!)}>baseline</Link>
-  if (mean === null) return <p>The {link} has no result.</p>
-  if (found.settings.some((s) => s.over && s.trials[0] === trials[0])) return <p>The {link} violates a metric constraint.</p>
-  if (!gain) return <p class="warning">No configuration beat the {link}.</p>
-  const factor = factorOf(found.metric) // a label's factor is not applied to the baseline in the JSON
-  const chance = gain_ci !== null && rivals.some((s) => s.trials[0] === trials[0])
-  return <p><b>{within(gain * factor, (gain_ci ?? NaN) * factor)}</b> better than the {link} ({number(mean * factor)}){chance && ', which is not statistically significant'}.</p>
+// Lines shows the coordinator's sentences, so that the page and the terminal agree.
+function Lines({ lines }: { lines: Line[] }) {
+  return (
+    <dl class="lines">
+      {lines.map(({ label, text }, i) => (
+        <Fragment key={i}>
+          {label !== lines[i - 1]?.label && <dt>{label}</dt>}
+          <dd><Prose text={text} /></dd>
+        </Fragment>
+      ))}
+    </dl>
+  )
 }
 
 type Values = Map<string, unknown> // the parameters of a configuration

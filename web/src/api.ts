@@ -186,8 +186,8 @@ export interface Setting {
   over?: number // that break a metric constraint
   mean: number | null
   ci: number | null // half the width of its 95 % confidence interval
-  rival: boolean // whether it may be as good as the best one
-  undecided?: boolean // a rival that is far behind, and too noisy for that to be significant
+  rival: boolean // whether it is a contender: it may be as good as the best one
+  undecided?: boolean // a contender that is far behind, and too noisy for that to be significant
   unchecked?: boolean // it stays behind the leaders that were checked with more seeds
   goals?: Record<string, number>
 }
@@ -237,20 +237,24 @@ export interface OtherMetric {
   text: string // the mean, with its interval
 }
 
+// Line is a labeled sentence of the summary.
+export interface Line {
+  label: string
+  text: string
+}
+
 export interface Answer {
   others?: OtherMetric[] // the most relevant first
   answer: string // in sentences; empty before there is a result
   notes?: string[] // the caveats at its end
-  card_notes?: string[] // those that belong beside the winner
+  lines?: Line[] // what belongs beside the winner
   own_notes?: string[] // with parts: the notes that do not come from a part
-  rule?: string // the value of a curve that counts
   adaptive?: boolean // a search chose the configurations from earlier results
   identical_seeds?: boolean
   settle?: { settled: boolean; unfinished: boolean; value: number | null; ci: number | null; text: string } // once the sweep has added seeds to settle its best configuration
   baseline?: { trials: number[]; mean: number | null; gain: number | null; gain_ci: number | null } // gain is the lead of the best configuration
   check?: { best: number; seeds: number; trials: number; indices: number[] } // suggested if a winner has one seed
   max_settle_trials?: number
-  saved?: { share: number; seconds: number } // by early stopping
   parts?: Answer[] // one for each value of the separate parameters
   table?: PartsTable // with parts and a single objective
   for?: string // in a part: "dataset mnist"

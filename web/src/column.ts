@@ -34,8 +34,8 @@ export function textsOf(c: Column): string[] | undefined {
 }
 
 // byImportance puts the parameters that matter first, and the seed last.
-export function byImportance(columns: Column[], important: string[]): Column[] {
-  const rank = (c: Column) => (c.label === 'seed' ? Infinity : important.includes(c.label) ? important.indexOf(c.label) : important.length)
+export function byImportance<T extends { label: string }>(columns: T[], important: string[]): T[] {
+  const rank = (c: T) => (c.label === 'seed' ? Infinity : important.includes(c.label) ? important.indexOf(c.label) : important.length)
   return [...columns].sort((a, b) => (rank(a) === rank(b) ? 0 : rank(a) - rank(b)))
 }
 

@@ -183,7 +183,7 @@ export function HeatMap({ model, important, wide }: { model: Model; important: s
           <Select label="show" value={show} options={['best', 'mean', 'trials']} choose={setShow} />
         </>
       }
-      note={`Click a cell to filter.${show !== 'trials' && beyond ? ` Cells ${model.maximize ? 'below' : 'above'} ${model.format(model.best, palest)} have the same color.` : ''}${early > 0 ? ` Excluded: ${plural(early, 'trial')} ${model.budget ? 'with a smaller budget' : 'stopped early'}.` : ''}`}
+      note={`Click a cell to filter.${show !== 'trials' && beyond ? ` Cells ${model.maximize ? 'below' : 'above'} ${model.format(model.best, palest)} have the same color.` : ''}${early > 0 ? ` Excluded: ${plural(early, 'trial')} ${model.budget ? 'with a smaller budget' : 'stopped early'}.` : ''}${show !== 'trials' && model.limits?.texts?.some(Boolean) ? ' Infeasible trials are excluded.' : ''}`}
     />
   )
 }

@@ -4,14 +4,15 @@ import { useState } from 'preact/hooks'
 import { type Importances, Refused, type SweepDetails, get, query, sweepPath } from './api'
 import { plural, shortNames } from './format'
 import { usePaced } from './pace'
+import { Prose } from './prose'
 
 const mostCharted = 10
 
-// useImportances loads the importances among the trials that match a filter, and again when the stamp changes.
-export function useImportances(sweep: SweepDetails, where: string, stamp: string): Importances | null {
+// useImportances loads the importances among the trials that match a filter, and again when the stamp changes. A null filter loads nothing.
+export function useImportances(sweep: SweepDetails, where: string | null, stamp: string): Importances | null {
   const [found, setFound] = useState<Importances | null>(null)
   usePaced(async () => {
-    if (!sweep.metric || !sweep.goal) return
+    if (!sweep.metric || !sweep.goal || where === null) return setFound(null)
     // If the coordinator does not answer, the previous estimate stays.
     setFound(await get<Importances>(sweepPath(sweep.id) + '/importance' + query({ where })).catch((e: Error) => { if (e instanceof Refused) return null; throw e }))
   }, [stamp, where, sweep.metric], 2000)
@@ -43,7 +44,7 @@ export function ImportanceChart({ found }: { found: Importances | null }) {
           ))}
         </tbody>
       </table>
-      <p class="quiet">The {found.note}.{left > 0 && ` Not shown: ${plural(left, 'less important parameter')}.`}</p>
+      <p class="quiet">The <Prose text={found.note} />.{left > 0 && ` Not shown: ${plural(left, 'less important parameter')}.`}</p>
     </section>
   )
 }

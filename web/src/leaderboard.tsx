@@ -18,7 +18,7 @@ export function Leaderboard({ model, important }: { model: Model; important: str
   const ranked = model.ranked()
   const { kinds, best, budget, tuned, baselineResult, multiObjective } = model
   const results = multiObjective ? model.objectives : model.judged ? [best] : []
-  const parameters = byImportance(tuned.filter((c) => model.configuring.includes(c)), [...model.dividing.map((c) => c.label), ...important])
+  const parameters = byImportance(tuned.filter((c) => model.configuring.includes(c)), important)
   const list = standingsOf(model, listed())
   const unlisted = model.fronts.flat().filter((s) => model.mask[model.row(s.best_trial!)] && !list.some((x) => x.setting === s)).length
   const means = list.some((s) => s.count > 1)
@@ -30,7 +30,8 @@ export function Leaderboard({ model, important }: { model: Model; important: str
     if (mean === undefined || !Number.isFinite(mean)) return model.text(c, s.row)
     return places === null || multiObjective ? model.format(c, mean / (c.factor ?? 1)) : mean.toFixed(places)
   }
-  const tied = (s: Standing) => !multiObjective && s.setting?.rival && !s.setting.undecided && s.setting.ci !== null
+  // With one seed each, all configurations are contenders, and shading them would say nothing.
+  const isContender = (s: Standing) => !multiObjective && means && s.setting?.rival
   const color = painterOf(model)
   const status = (row: number) => {
     if (kinds[row] === Kind.stopped) return 'stopped'
@@ -50,20 +51,20 @@ export function Leaderboard({ model, important }: { model: Model; important: str
         {list.map((s) => (
           <li
             key={s.row}
-            class={[s.row === model.hover && 'hover', model.selected.has(model.index(s.row)) && 'selected', tied(s) && 'tied'].filter(Boolean).join(' ')}
+            class={[s.row === model.hover && 'hover', model.selected.has(model.index(s.row)) && 'selected', isContender(s) && 'contender'].filter(Boolean).join(' ')}
             title={parameters.map((p) => `${nameOf(p)} ${model.text(p, s.row)}`).join('\n')}
             onPointerEnter={() => model.setHover(s.row)}
           >
             <i class={model.isBaseline(s.row) ? 'line dashed' : 'line'} style={{ color: color(s.row) }} />
             <Link to={trialPath(model.sweep, model.index(s.row))} {...(s.count > 1 && { title: `The best of this configuration's ${plural(s.count, 'trial')}` })}>{trialName(model.sweep, model.index(s.row))}{s.count > 1 && ` +${s.count - 1}`}</Link>
-            <small>{(s.setting?.unchecked || s.setting?.undecided) && <span><em>{s.setting.unchecked ? 'unchecked' : 'undecided'}</em></span>}{status(s.row)}</small>
+            <small>{(s.setting?.unchecked || s.setting?.undecided) && <span><em>{s.setting.unchecked ? 'fewer seeds' : 'distant'}</em></span>}{status(s.row)}</small>
             {results.map((c) => <span key={c.name} class="number">{valueOf(s, c)}</span>)}
             {places !== null && !multiObjective && <small class="interval">{s.setting?.ci ? `± ${s.setting.ci.toFixed(places)}` : ''}</small>}
             {Number.isFinite(baselineResult) && <small class="number gain">{Number.isFinite(gain(s)) && (gain(s) > 0 ? '+' : '') + model.format(best, gain(s))}</small>}
           </li>
         ))}
       </ol>
-      {list.some(tied) && <p class="note">Shaded: not significantly worse than the best.</p>}
+      {list.some(isContender) && <p class="note">Shaded: contenders, which may be as good as the best.</p>}
       {unlisted > 0 && <p class="quiet">{plural(unlisted, 'more configuration')} on the Pareto front</p>}
       {ranked.length > list.length && <button class="quiet" onClick={() => document.getElementById('trials')?.scrollIntoView({ block: 'center' })}>Show all {plural(ranked.length, 'trial')}</button>}
     </section>

@@ -92,6 +92,12 @@ export function Parallel({ model, important }: { model: Model; important: string
         pen.drawImage(picture, 0, top, picture.width * wide, picture.height)
       }
       pen.font = font()
+      // Titles that do not fit beside each other alternate between two rows.
+      const titleLetters = (i: number, rows: number) => {
+        const outer = i === 0 || i === axes.length - 1
+        return Math.floor(((outer ? (rows + 0.6) / 2 : rows) * width) / axes.length / letter) - 1
+      }
+      const staggered = axes.some((a, i) => nameOf(a.column).length > titleLetters(i, 1))
       axes.forEach((a, i) => {
         const last = i === axes.length - 1
         const middle = (a.x + a.end) / 2
@@ -104,8 +110,8 @@ export function Parallel({ model, important }: { model: Model; important: string
         pen.textAlign = i === 0 ? 'left' : last ? 'right' : 'center'
         pen.fillStyle = colors.ink
         pen.font = font(12, a.column.of !== 'parameter')
-        const room = (axes[1]!.x - axes[0]!.x) / letter
-        pen.fillText(cutName(width < 600 && last ? a.column.label : nameOf(a.column), Math.floor(i === 0 || last ? room * 0.7 : room - 2)), i === 0 ? a.x : last ? a.end : middle, 8)
+        const titleTop = staggered ? 1 + 14 * (i % 2) : 8
+        pen.fillText(cutName(nameOf(a.column), titleLetters(i, staggered ? 2 : 1)), i === 0 ? a.x : last ? a.end : middle, titleTop)
         pen.font = font()
         pen.textAlign = 'center'
         pen.textBaseline = 'middle'

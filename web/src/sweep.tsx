@@ -206,16 +206,20 @@ function Views({ model, sweep, first }: { model: Model; sweep: SweepDetails; fir
     setFound(await get<Answer>(sweepPath(model.sweep) + '/answer' + query({ where, labelled: 'true' })).catch((e: Error) => { if (e instanceof Refused) return null; throw e }))
   }
   usePaced(ask, [progress, where], 2000)
-  const importances = useImportances(sweep, where, progress)
+  // The order of the parameters ignores the filter, so that an axis stays in its place when the user drags along it.
+  const overall = useImportances(sweep, '', progress)
+  const filtered = useImportances(sweep, where || null, progress)
+  const effects = useRef(first?.effects)
+  if (where === '') effects.current = found?.effects
   // The effects order the parameters until the importances arrive, and in a sweep that has no single objective.
-  const important = [...(importances?.parameters ?? []), ...(found?.effects ?? [])].map((p) => p.parameter)
+  const important = [...(overall?.parameters ?? []), ...(effects.current ?? [])].map((p) => p.parameter)
   // Before the first result, running trials change the leader without changing the summary.
   const winners = useWinners(hasGoal(sweep) ? sweep.id : '', found?.answer ? found : model.dataVersion, where)
   useLayoutEffect(() => model.summarize(found), [model, found])
   const warnings = sweep.warnings.filter((w) => !(w.kind === 'ambiguous' && sweep.in_doubt)) // the summary says that itself
   return (
-    <Figures model={model} failures={<Failures model={model} outOfTime={sweep.out_of_time ?? false} />} warnings={warnings} important={important} running={sweep.running > 0} alive={sweep.editable === true && mayChange()} scatter={!found?.tradeoffs} summary={<Summary model={model} sweep={sweep} found={found} winners={winners} />}>
-      <Details model={model} sweep={sweep} found={found} winners={winners} importances={importances} />
+    <Figures model={model} failures={<Failures model={model} outOfTime={sweep.out_of_time ?? false} />} warnings={warnings} important={important} running={sweep.running > 0} alive={sweep.editable === true && mayChange()} scatter={!found?.tradeoffs} summary={<Summary model={model} sweep={sweep} found={found} winners={winners} important={important} />}>
+      <Details model={model} sweep={sweep} found={found} winners={winners} important={important} importances={where ? filtered : overall} />
     </Figures>
   )
 }
@@ -241,6 +245,7 @@ export function Figures({ model, important, running, alive, warnings = [], scatt
   const curves = model.metrics.filter((m) => m.kind !== 'score' || model.budget).map((m) => m.label) // a larger budget may add values
   const { judged, measured } = model
   const heat = judged && model.rows > 2 && (!model.budget || model.counts[Kind.finished]! > 2) && model.axes.filter((p) => p.label !== 'seed').length > 1
+  const order = [...model.dividing.map((c) => c.label), ...important] // a result means nothing without its separate and compared parameters
   const several = model.rows > 1 // one trial has only its curves to show
   return (
     <>
@@ -248,19 +253,19 @@ export function Figures({ model, important, running, alive, warnings = [], scatt
       <ResultWarnings warnings={warnings} />
       <div class="answer overview">
         {summary}
-        {model.singleValued ? <SearchProgress model={model} height={300} /> : (running || model.metrics.some((m) => m.values.some((v) => v === v))) && <Curves model={model} important={important} metrics={metrics} />}
-        {several && <Leaderboard model={model} important={important} />}
+        {model.singleValued ? <SearchProgress model={model} height={300} /> : (running || model.metrics.some((m) => m.values.some((v) => v === v))) && <Curves model={model} important={order} metrics={metrics} />}
+        {several && <Leaderboard model={model} important={order} />}
       </div>
       {failures}
       <div class="views alone first">
         {curves.some((m) => m !== 'epoch' && m !== model.result.label) && <SweepMetrics model={model} metrics={curves} />}
-        <Table model={model} important={important} alive={alive} />
+        <Table model={model} important={order} alive={alive} />
       </div>
       {children}
       <div class={several ? 'views' : 'views alone'}>
         {scatter && measured && model.rows > 2 && <Scatter model={model} important={important} wide={!heat} />}
         {heat && <HeatMap model={model} important={important} wide={!scatter} />}
-        {measured && several && parallelAxes(model).length > 1 && <Parallel model={model} important={important} />}
+        {measured && several && parallelAxes(model).length > 1 && <Parallel model={model} important={order} />}
         {measured && model.rows > 2 && model.axes.length > 1 && <Slices model={model} important={important} />}
         {several && model.columns.some((c) => c.of === 'start' && c.values.some((v) => v > 0)) && <Timeline model={model} />}
         {!isJoint(model.sweep) && <SweepGallery model={model} important={important} />}

@@ -166,6 +166,7 @@ function cell(model: Model, c: Column, row: number) {
   const v = c.values[row]!
   if (c.name === 'index') return <Link to={trialPath(model.sweep, model.index(row))}>{v}</Link>
   if (c.name === 'state' && model.isBaseline(row) && model.kinds[row] === Kind.finished) return <span class="state finished">baseline</span>
+  if (c.name === 'state' && model.breaks(row) && model.kinds[row] === Kind.finished) return <span class="state" title={`Violates ${model.breaks(row)}`}>infeasible</span>
   if (c.name === 'state') return <State state={model.kinds[row] === Kind.diverged ? 'diverged' : model.state(row)} at={model.kinds[row] === Kind.stopped ? model.lastStep?.values[row] : undefined} />
   if (c.name === 'duration_s') return duration(v)
   return model.text(c, row)

@@ -510,7 +510,7 @@ parameters: {x: {values: [1, 2]}, seed: {values: [0, 1]}}
     await tab.getByRole('link', { name: 'lucky' }).click()
     await tab.getByText('Configuration as YAML').click()
     assert.equal((await tab.locator('details[open] pre').innerText()).trim(), 'x: 1')
-    assert.match(await tab.getByRole('region', { name: 'Leaderboard' }).getByRole('list').innerText(), /^trial \d \+1\s+x=1\s+\d[^]*trial \d \+1\s+(undecided\s+)?x=2\s+1\d[^x]*$/)
+    assert.match(await tab.getByRole('region', { name: 'Leaderboard' }).getByRole('list').innerText(), /^trial \d \+1\s+x=1\s+\d[^]*trial \d \+1\s+(distant\s+)?x=2\s+1\d[^x]*$/)
     await tab.locator('.model').filter({ hasText: /step 1, loss 4,/ }).waitFor()
     const [download] = await Promise.all([tab.waitForEvent('download'), tab.getByRole('link', { name: 'Download model' }).click()])
     assert.match(readFileSync(await download.path(), 'utf8'), /checkpoint\/model\.txt[^]*weights of 1 with seed 1/)

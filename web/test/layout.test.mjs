@@ -1,10 +1,10 @@
 // Checks what the page of a finished sweep opens on, at the size of a laptop and of a phone.
 
 import assert from 'node:assert/strict'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { folder, launch, newContext, run, serve, start } from './site.mjs'
+import { drawing, folder, launch, newContext, region, run, serve, start } from './site.mjs'
 
 // The accuracy approaches 0.9 for a rate of 0.01, and less for others. A trial with a low accuracy waits to be stopped.
 const script = `export "$@"
@@ -48,19 +48,6 @@ async function open(t, path, width = 1440, height = 900) {
   await page.goto(path)
   if (path !== '/') await page.getByRole('button', { name: 'Copy parameters' }).waitFor()
   return page
-}
-
-const region = (page, name) => page.getByRole('region', { name, exact: true })
-
-// drawing returns a figure as SVG, once it matches a pattern.
-async function drawing(page, title, pattern) {
-  for (const deadline = Date.now() + 60_000; ; ) {
-    const [saved] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: `Save ${title} as SVG` }).click()])
-    const svg = readFileSync(await saved.path(), 'utf8')
-    if (pattern.test(svg)) return svg
-    assert.ok(Date.now() < deadline, `${title} does not match ${pattern}: ${svg}`)
-    await page.waitForTimeout(200)
-  }
 }
 
 for (const name of Object.keys(sweeps)) {

@@ -1,7 +1,8 @@
 // A coordinator, a worker and a browser for the tests and the measurements of the dashboard.
 
+import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { chromium } from 'playwright-core'
@@ -100,4 +101,17 @@ export async function newContext(browser, options) {
     }
   })
   return context
+}
+
+export const region = (page, name) => page.getByRole('region', { name, exact: true })
+
+// drawing returns a figure as SVG, once it matches a pattern.
+export async function drawing(page, title, pattern) {
+  for (const deadline = Date.now() + 60_000; ; ) {
+    const [saved] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: `Save ${title} as SVG` }).click()])
+    const svg = readFileSync(await saved.path(), 'utf8')
+    if (pattern.test(svg)) return svg
+    assert.ok(Date.now() < deadline, `${title} does not match ${pattern}: ${svg}`)
+    await page.waitForTimeout(200)
+  }
 }
