@@ -16,10 +16,11 @@ const fewDots = 1000 // up to this many trials are drawn as dots, more as a dens
 
 export function Slices({ model, important }: { model: Model; important: string[] }) {
   const columns = byImportance(model.axes, important).slice(0, most)
+  const panelsAcross = (width: number) => Math.max(1, Math.min(columns.length, Math.floor(width / 130)))
 
   const paint = useMemo(
     () => (pen: Pen, width: number, height: number) => {
-      const across = Math.max(1, Math.min(columns.length, Math.floor(width / 130)))
+      const across = panelsAcross(width)
       const down = Math.ceil(columns.length / across)
       const left = 60 // room for a tick such as ≤0.8306
       const [w, h] = [(width - left) / across, height / down]
@@ -79,7 +80,7 @@ export function Slices({ model, important }: { model: Model; important: string[]
       title={`${nameOf(model.best)} by parameter`}
       name={`${model.sweep}-slices`}
       label={`${model.best.label} against each of ${plural(columns.length, 'parameter')}`}
-      height={columns.length * 130 > innerWidth - 120 ? 328 : 200}
+      height={Math.max(200, 150 * Math.ceil(columns.length / panelsAcross(innerWidth - 90)))}
       model={model}
       draw={paint}
       note={`${model.passing > fewDots ? 'Denser areas have stronger colors. ' : ''}${model.judged ? 'The most important parameter is first.' : ''}${left > 0 ? ` Not shown: ${plural(left, 'less important parameter')}.` : ''}`}
