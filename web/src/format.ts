@@ -27,6 +27,7 @@ export function alike(values: ArrayLike<number>, n = values.length, digits = 4):
   if (sizes.length === 0 || sizes.every((v) => v % 1 === 0)) return (v) => number(v, digits)
   if (high / low > 100) return acrossDecades(sizes, digits)
   const power = half < 1e-3 || half >= 1e7 ? Math.floor(Math.log10(low)) : 0
+  if (power !== 0 && high >= 10 ** (power + 2)) return acrossDecades(sizes, digits) // 100e-5 is hard to read as 0.001
   const most = Math.max(0, digits - 1 - Math.floor(Math.log10(half)) + power)
   let places = 0
   for (let i = 0; i < n && places < most; i++) {
@@ -35,7 +36,8 @@ export function alike(values: ArrayLike<number>, n = values.length, digits = 4):
   }
   return (v) => {
     const text = (v / 10 ** power).toFixed(places)
-    const lost = v !== 0 && (Number(text) === 0 || ((Number(text) === 1 || Number(text) === 100) && v < Number(text))) // 0.99996 is not 1
+    const looksPerfect = power === 0 && [1, 100].includes(Number(text)) && v < Number(text) // 0.99996 is not 1
+    const lost = v !== 0 && (Number(text) === 0 || looksPerfect)
     return !Number.isFinite(v) || Math.abs(v) >= 1e15 || lost ? number(v, digits) : text + (power && v !== 0 ? `e${power}` : '')
   }
 }

@@ -46,7 +46,11 @@ export function Table({ model, important, alive }: { model: Model; important: st
   const parameterOrder = useRef(important)
   if (inside.current.size === 0) parameterOrder.current = important
   const parameters = byImportance(csvColumns.filter((c) => c.of === 'parameter'), parameterOrder.current)
-  const columns = csvColumns.map((c) => (c.of === 'parameter' ? parameters.shift()! : c))
+  // The metric of a violated constraint explains the ranking, so it stands beside the result.
+  const violationWords = model.limits?.texts?.flatMap((text) => text.split(/[\s,()<>=!"]+/)) ?? []
+  const constrained = csvColumns.filter((c) => c.of === 'metric' && violationWords.includes(c.label))
+  const leading = csvColumns.slice(0, model.judged ? 3 : 2) // the index, the state and the result
+  const columns = [...new Set([...leading, ...constrained, ...parameters, ...csvColumns])]
 
   const key = sort.replace(/^-/, '')
   const by = columns.find((c) => c.name === key)

@@ -89,6 +89,8 @@ test('a column has one format for its numbers, and none is cut', () => {
   assert.deepEqual(column(0.935, 0.9351, NaN), ['0.9350', '0.9351', '–'])
   assert.deepEqual(column(8.004e-4, 17.69e-4, 9e-4), ['8.004e-4', '17.690e-4', '9.000e-4'])
   assert.deepEqual(column(1, 20, 20240115), ['1', '20', '20240115'])
+  assert.deepEqual(column(2.347e-5, 9.039e-4, 0.001), ['2.35e-5', '9.04e-4', '1.00e-3'])
+  assert.deepEqual(column(1e-4, 2.5e-4), ['1.0e-4', '2.5e-4'])
   assert.deepEqual(column(1e-5, 0.001234, 0.5), ['0.00001', '0.00123', '0.50000'])
   for (const [values, want] of [[[0, 2e-5, 3e-5], '0 2e-5 3e-5'], [[0, 2e-5, 0.00012, 0.49], '0.00000 0.00002 0.00012 0.49000'], [[1.234e-9, 0.5], '1.23e-9 5.00e-1']]) {
     assert.equal(values.map(alike(values)).join(' '), want)

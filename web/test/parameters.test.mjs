@@ -61,7 +61,7 @@ for (const width of [1440, 390]) {
     const page = await open(t, width)
     assert.match(await page.locator('.overview .chips').innerText(), /^learning_rate/)
     assert.match(await region(page, 'Leaderboard').getByRole('listitem').first().innerText(), /^trial \d+\s+learning_rate=/)
-    assert.equal((await headings(page))[3], 'learning_rate')
+    assert.deepEqual((await headings(page)).slice(3, 5), ['latency_ms', 'learning_rate'])
     const csv = await page.getByRole('link', { name: 'CSV' }).evaluate(async (a) => (await fetch(a.href)).text())
     assert.match(csv, /^index,[^,]+,[^,]+,attention_dropout,batch_size,/)
     assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= document.documentElement.clientWidth), 'the page scrolls sideways')
