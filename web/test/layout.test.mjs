@@ -84,7 +84,7 @@ test('a grid with seeds opens on mean curves, and the list of sweeps shows the s
 
 test('a stopped search marks its baseline, colors the best five, and says what early stopping saved', async (t) => {
   const page = await open(t, '/sweep/search')
-  await page.getByText('No configuration beat the baseline.').waitFor()
+  await page.getByText(/No configuration beat the baseline \(trial 0/).waitFor()
   await region(page, 'Parameter importance').getByRole('img', { name: /\d+% to \d+%/ }).first().waitFor({ state: 'attached' })
   await page.getByText(/saved about \d+% of the training/).waitFor()
   const listed = region(page, 'Leaderboard').getByRole('listitem')
@@ -101,7 +101,7 @@ test('a stopped search marks its baseline, colors the best five, and says what e
 
 test('asha treats its budget as progress, not as a hyperparameter', async (t) => {
   const page = await open(t, '/sweep/asha')
-  await page.getByText(/Only configurations that reached epochs [39] are ranked/).waitFor()
+  await page.getByText(/Only configurations that reached epochs=[39] are ranked/).waitFor()
   assert.match(await region(page, 'Scatter').getByRole('combobox').first().inputValue(), /^(rate|optimizer)$/)
   assert.doesNotMatch(await drawing(page, 'Parallel coordinates', />rate</), /epochs/)
   await page.locator('.kinds').getByText('smaller budget').waitFor()
