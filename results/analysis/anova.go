@@ -28,6 +28,7 @@ type component struct {
 	columns      [][]float64
 	squares      []float64 // of each column
 	coefficients []float64 // of the current draw
+	optima       []int     // of a single parameter: in each draw, the trial in which its effect is lowest
 }
 
 // sizes are the standard deviations that a component may have if it is present. Each is equally likely.
@@ -160,6 +161,14 @@ func (c *component) draw(residuals []float64, noise float64, random *rand.Rand) 
 	return squares
 }
 
+func (c *component) recordOptimum() {
+	effect := make([]float64, len(c.columns[0]))
+	for j, column := range c.columns {
+		floats.AddScaled(effect, c.coefficients[j], column)
+	}
+	c.optima = append(c.optima, floats.MinIdx(effect))
+}
+
 // drawAccidents draws for each trial whether it had an accident, such as a collapse that its parameters do not explain, and of what size.
 // It updates the residuals, and returns the accidents' sum of squares. Without accidents, whichever parameter has an unusual value in such
 // a trial would get the credit for it. The other trials then have a mean other than 0, which it draws too.
@@ -207,6 +216,11 @@ func drawShares(components []*component, y []float64, random *rand.Rand) (draws 
 			}
 			floats.Scale(1/(floats.Sum(shares)+noise+unexplained), shares)
 			draws = append(draws, shares)
+			for _, c := range components {
+				if c.a == c.b && !c.nuisance {
+					c.recordOptimum()
+				}
+			}
 		}
 	}
 	return draws

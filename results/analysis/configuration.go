@@ -55,6 +55,7 @@ type Configuration struct {
 	goals     map[string][]float64 // the values of each metric in Goals
 	parts     []*Configuration     // the configurations of a group, unless they are a random sample
 	ranked    []rankedTrial        // the trials with a result, the best first
+	failure   string               // the error of a failed trial
 	violation float64
 	evidence  sweeps.Feasibility
 	added     int // of the trials in the mean, those with an added seed
@@ -141,6 +142,7 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 			s.Missing++
 		case r.State == sweeps.TrialFailed:
 			s.Failed++
+			s.failure = r.Error
 		case r.Stopped() && !p.allStopped:
 			s.Stopped, s.survivors, stopped[s] = s.Stopped+1, true, append(stopped[s], r)
 		default:

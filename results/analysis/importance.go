@@ -34,6 +34,8 @@ type Importances struct {
 	Parameters []Importance
 	// Parts divides Explained among single parameters and pairs, the largest first. It omits shares below 1%.
 	Parts []Importance
+
+	optima map[string][]any // for each parameter, posterior draws of its best value
 }
 
 // Importance is a share of the objective's variance, with its 95% credible interval. Low is 0 if the trials do not prove an effect.
@@ -160,6 +162,14 @@ func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importan
 		c.nuisance = c.a >= len(names)
 	}
 	out.divide(names, components, drawShares(components, y, random))
+	out.optima = map[string][]any{}
+	for _, c := range components {
+		for _, i := range c.optima {
+			name := names[c.a]
+			v, _ := trials[i].row.Params.Get(name)
+			out.optima[name] = append(out.optima[name], v)
+		}
+	}
 	return out
 }
 

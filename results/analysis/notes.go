@@ -15,7 +15,8 @@ import (
 func (c *Conclusion) notes() (said []string) {
 	for _, note := range []func() string{
 		c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.repeatedSeed, c.luckySeeds, c.survivorsBehind, c.singleExtension,
-		c.misleadingRanks, c.crashed, c.lastValues, c.edges, c.unfairEdges, c.unequalTuning, c.stillImproving, c.missingResults,
+		c.misleadingRanks, c.crashed, c.failurePatterns, c.lastValues, c.edges, c.unfairEdges, c.unequalTuning,
+		c.stillImproving, c.missingResults,
 	} {
 		if text := note(); text != "" {
 			said = append(said, text)
@@ -217,13 +218,27 @@ type edge struct {
 	value     any
 }
 
-// findEdges returns the parameters for which the results still improve at an end of the range.
+// findEdges returns the parameters for which the results still improve at an end of the range. Those of a search are in
+// order of importance.
 func (c *Conclusion) findEdges() (found []edge) {
 	if len(c.compared) == 0 || len(c.compared)+count(c.Configurations, (*Configuration).pruned) < 3 || len(c.Tradeoffs) > 0 {
 		return nil
 	}
 	tried := inOrder(c.Configurations)
-	for _, name := range c.Names {
+	names := c.Names
+	// A search varies all parameters at once, so only a model tells which of them made the leaders good.
+	const fewestModeled, leastShare = 12, 0.03
+	var model Importances
+	if !c.grid && c.Compared() == nil && len(c.compared) >= fewestModeled {
+		model, names = ImportancesFor(c.Metric, c.file, c.rows), nil
+		for _, p := range model.Parameters {
+			isLikely := c.Adaptive && p.Share >= 0.1 // a narrowed parameter has a wide interval
+			if p.Share >= leastShare && (p.Low > 0 || isLikely) {
+				names = append(names, p.Parameter)
+			}
+		}
+	}
+	for _, name := range names {
 		if c.definedByTrials(name) {
 			continue // its range may be wider than the values that were tried
 		}
@@ -240,28 +255,32 @@ func (c *Conclusion) findEdges() (found []edge) {
 			end, distance = "lower", position
 		}
 		// Zero is a natural bound, as for dropout. With seeds, an effect must be significant to matter.
-		if !(distance(best) <= 0.05) || x == 0 || !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(c.Unclear, name) {
+		if !(distance(best) <= 0.4) || x == 0 || !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(c.Unclear, name) {
 			continue
 		}
 		if end == "upper" && c.isLength(name, c.compared[0]) && c.lastValues() != "" {
 			continue // the best value of a curve improves with its length, even if the model overfits
 		}
-		if c.nearBound(name, best, end) && c.improvesToward(name, distance, values) {
+		leadersAtEnd := distance(best) <= 0.05 && c.nearBound(name, best, end, 0.1) && c.improvesToward(name, distance, values)
+		// The winner of a random search may be some way from the end, because it owes its rank to the other parameters too.
+		// TestEdgeAdvice in package calibration measures these thresholds.
+		optimaAtEnd := count(model.optima[name], func(v any) bool { return distance(v) <= 0.1 && c.nearBound(name, v, end, 0.17) })
+		if leadersAtEnd || optimaAtEnd > len(model.optima[name])*3/5 {
 			found = append(found, edge{name, end, best})
 		}
 	}
 	return found
 }
 
-// nearBound reports whether a value is in the outer tenth of a parameter's range in the sweep file, if it has one. The outermost of a few
+// nearBound reports whether a value is within a margin of an end of a parameter's range in the sweep file, if it has one. The outermost of a few
 // samples may be far from the bound, and then a wider range does not help.
-func (c *Conclusion) nearBound(name string, value any, end string) bool {
+func (c *Conclusion) nearBound(name string, value any, end string, margin float64) bool {
 	low, high, bounded := c.file.Space.Bounds(name)
 	if !bounded {
 		return true
 	}
 	at := c.scale(name, []any{low, high})(value)
-	return end == "upper" && at >= 0.9 || end == "lower" && at <= 0.1
+	return end == "upper" && at >= 1-margin || end == "lower" && at <= margin
 }
 
 // improvesToward reports whether the three best distinct values of a parameter lead to an end of its range: the three outermost in
@@ -276,6 +295,11 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 	}
 	slices.Sort(all)
 	all = slices.Compact(all)
+	// An adaptive search puts its trials on the bound itself, and has no reason to try the values beside it.
+	isInside := func(s *Configuration) bool { v, _ := s.Params.Get(name); return distance(v) != 0 }
+	if c.Adaptive && len(all) > 2 && slices.IndexFunc(c.compared, isInside) >= 3 {
+		return true
+	}
 	previous, enough, near := c.compared[0], 3, 0.25
 	if c.Compared() != nil { // a missed edge makes a comparison unfair, and each value has few trials
 		enough, near = 2, max(near, all[len(all)/3])

@@ -218,3 +218,20 @@ func TestMoreEpochsAreNotAdvisedForAModelThatOverfits(t *testing.T) {
 		}
 	}
 }
+
+func TestEdgesWithLeadersOnTheBoundAreInOrderOfImportance(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var rows []results.Row
+	for i := range 24 {
+		minor, major, unused := 1+random.Float64(), 1+random.Float64(), 1+random.Float64()
+		if i >= 16 {
+			minor, major = 2, 1
+		}
+		rows = append(rows, tried(minor-2*major+0.01*random.Float64(), "a", minor, "b", major, "c", unused))
+	}
+	file := "method: bayes\nrun_cap: 24\nparameters: {a: {min: 1.0, max: 2.0}, b: {min: 1.0, max: 2.0}, c: {min: 1.0, max: 2.0}}\n"
+	edges := Conclude(parsed(t, file, rows), rows).atEdge
+	if want := []edge{{"b", "lower", 1.0}, {"a", "upper", 2.0}}; !slices.Equal(edges, want) {
+		t.Errorf("at an edge are %+v, want %+v", edges, want)
+	}
+}

@@ -287,7 +287,7 @@ func TestReportOfAnyState(t *testing.T) {
 				return math.NaN()
 			}
 			return lossOf(p)
-		}), []string{"- 3 trials diverged: the last loss was NaN; these are all trials with lr=0.3\n"}, "Nothing."},
+		}), []string{"- 3 trials diverged: the last loss was NaN\n"}, "Nothing."},
 		"stopped early": {9, func(tr *sweeps.Trial) {
 			reports("loss", lossOf)(tr)
 			if tr.Params["lr"] == 0.3 && tr.Params["seed"] == int64(1) {
@@ -311,18 +311,16 @@ func TestReportOfAnyState(t *testing.T) {
 	}
 }
 
-// What users wrote is text in every format, wherever it stands.
-// In a random sweep each value of a point is the point's alone: none explains more than another.
-func TestReportNamesTheSettingThatFailed(t *testing.T) {
-	const random = "name: test\ntrainer: fake\nmethod: random\nrun_cap: 9\nrepeat: 3\nmetric: {name: loss}\nparameters: {x: {min: 0.0, max: 1.0}, lr: {min: 0.1, max: 0.9}}\n"
-	_, markdown := both(t, sweep(t, random, 9, func(tr *sweeps.Trial) {
-		if tr.Index < 3 {
+func TestReportSaysWhatFailedTrialsHaveInCommon(t *testing.T) {
+	const random = "name: test\ntrainer: fake\nmethod: random\nrun_cap: 20\nmetric: {name: loss}\nparameters: {x: {values: [1, 2]}, lr: {min: 0.1, max: 0.9}}\n"
+	_, markdown := both(t, sweep(t, random, 20, func(tr *sweeps.Trial) {
+		if tr.Params["x"] == int64(2) {
 			tr.State, tr.Outcome = sweeps.TrialFailed, sweeps.Outcome{Class: sweeps.ClassExit, Message: "out of paper"}
 			return
 		}
 		reports("loss", func(sweeps.Params) float64 { return 1 })(tr)
 	}))
-	if !regexp.MustCompile(`3 trials failed: out of paper; these are all trials with lr=[0-9.]+, x=[0-9.]+\n`).MatchString(markdown) {
+	if !regexp.MustCompile(`\d+ failed configurations have x=2, and no finished one does`).MatchString(markdown) {
 		t.Errorf("the report does not name the setting that failed:\n%s", markdown)
 	}
 }

@@ -1,0 +1,36 @@
+package analysis
+
+import (
+	"testing"
+
+	"swath/results"
+	"swath/sweeps"
+)
+
+func TestFailurePatterns(t *testing.T) {
+	const corner = "6 failed configurations have a=3, b=2, and no finished one does."
+	for name, test := range map[string]struct {
+		fails func(a, b, c, seed int64) bool
+		want  string
+	}{
+		"a corner":                       {func(a, b, _, _ int64) bool { return a == 3 && b == 2 }, corner},
+		"a threshold":                    {func(a, _, _, _ int64) bool { return a >= 2 }, "36 failed configurations have a>=2, and no finished one does."},
+		"the seeds of one configuration": {func(a, b, c, _ int64) bool { return a == 3 && b == 2 && c == 1 }, ""},
+		"a seed finished in the corner":  {func(a, b, c, seed int64) bool { return a == 3 && b == 2 && (c != 2 || seed > 0) }, ""},
+	} {
+		var rows []results.Row
+		for i := range int64(4 * 3 * 6 * 5) {
+			a, b, c, seed := i%4, i/4%3, i/12%6, i/72
+			row := tried(float64(i), "a", a, "b", b, "c", c, "seed", seed)
+			if test.fails(a, b, c, seed) {
+				row = results.Row{Params: row.Params, State: sweeps.TrialFailed, Error: "out of memory"}
+			} else if a+b+c == 0 { // another error must not hide the pattern
+				row = results.Row{Params: row.Params, State: sweeps.TrialFailed, Error: "no data"}
+			}
+			rows = append(rows, row)
+		}
+		if got := concluded(t, "method: grid\n", rows).failurePatterns(); got != test.want {
+			t.Errorf("%s: the note is %q, want %q", name, got, test.want)
+		}
+	}
+}
