@@ -86,8 +86,8 @@ func TestTableFits(t *testing.T) {
 			t.Fatal(err)
 		}
 		for line := range strings.Lines(b.String()) {
-			if strings.HasPrefix(line, "columns that do not fit: ") && limit < 80 {
-				continue
+			if strings.HasPrefix(line, "columns that do not fit:") && limit < 40 {
+				break
 			}
 			if w := tabular.Width(strings.TrimRight(line, "\n")); w > limit {
 				t.Errorf("a line of a table of width %d is %d wide: %q", limit, w, line)

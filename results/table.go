@@ -109,6 +109,9 @@ func (g *grid) columns() []tabular.Column {
 		if h.state && slices.ContainsFunc(values, func(v value) bool { return v.str != string(sweeps.TrialFinished) }) {
 			c.Rank, c.Whole = 0, true // without it, the value of a failed or pruned trial looks like a result
 		}
+		if h.name == violations && h.rank == rankState && !isEmpty {
+			c.Rank = 0 // without it, an infeasible trial looks like a misplaced winner
+		}
 		columns = append(columns, c)
 	}
 	return columns

@@ -52,12 +52,16 @@ func (s *listedSweep) submitted() spec.Submitted {
 	return spec.Submitted{Sweep: st.Sweep, Spec: file}
 }
 
-// varied returns the first few hyperparameters.
-func (s *listedSweep) varied() string {
-	if _, file := s.file(); file != nil && len(file.Varied()) > 0 {
-		return plural.Few(file.Varied(), 4)
+// varied returns the first few hyperparameters, or their number if the terminal is too narrow for the names.
+func (s *listedSweep) varied(width int) string {
+	_, file := s.file()
+	if file == nil || len(file.Varied()) == 0 {
+		return "-"
 	}
-	return "-"
+	if text := plural.Few(file.Varied(), 4); width == 0 || len(text) <= width/4 {
+		return text
+	}
+	return plural.Count(len(file.Varied()), "parameter")
 }
 
 // changed returns the first few differences from the previous sweep. A narrow terminal gets fewer, so that their names stay whole.

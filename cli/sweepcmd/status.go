@@ -160,11 +160,10 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 	a.printStatus(st, workers, left, &best, answer, over, lastAct(ctx, cl, st.ID), why, progress.FailureLines(ctx, cl, st))
 	if answer != nil && answer.Answer != "" && answer.Table == nil {
 		width, _ := console.TerminalWidth(a.Stdout)
-		var table strings.Builder
-		if err := answer.WriteConfigurations(&table, nil, width); err != nil {
+		fmt.Fprintln(a.Stdout)
+		if err := answer.WriteConfigurations(a.Stdout, nil, width); err != nil {
 			return err
 		}
-		fmt.Fprint(a.Stdout, "\n", console.Wrap(table.String(), width))
 	}
 	return a.printRunning(st, a.sparks(ctx, cl, st))
 }

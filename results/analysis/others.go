@@ -107,6 +107,33 @@ func (c *Conclusion) estimateOf(metric string) Estimate {
 	return e
 }
 
+// ConstrainedMetrics returns the metrics that have a constraint, except for objectives.
+func (c *Conclusion) ConstrainedMetrics() (names []string) {
+	for _, limit := range c.file.Limits {
+		name := limit.Metric
+		isGoal := slices.ContainsFunc(c.Goals, func(o sweeps.Objective) bool { return o.Name == name })
+		if name != c.Metric && !isGoal && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// LastMean returns a table cell with a configuration's mean of a metric, times factor; nil if it has none. It averages last values,
+// because constraints apply to those.
+func (c *Conclusion) LastMean(s *Configuration, metric string, factor float64) any {
+	var sample []float64
+	for i := range c.rows {
+		if v, has := c.rows[i].Metrics[metric]; has && slices.Contains(s.inMean, c.rows[i].Index) {
+			sample = append(sample, v)
+		}
+	}
+	if sample == nil {
+		return nil
+	}
+	return factor * MeanOf(sample, "trial").Value
+}
+
 // listOthers sets Others: the measured ones by relevance, and then the rest.
 func (c *Conclusion) listOthers() {
 	var measured, rest []string

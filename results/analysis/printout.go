@@ -172,6 +172,9 @@ func (c *Conclusion) WriteConfigurations(w io.Writer, d *results.Dataset, maxWid
 			return means[i]
 		})
 	}
+	for _, name := range c.ConstrainedMetrics() {
+		add(results.Heading{Name: name, Metric: true}, func(_ int, s *Configuration) any { return c.LastMean(s, name, 1) })
+	}
 	if c.repeated() {
 		count := "seeds"
 		if c.Averaged != nil || c.unseeded {

@@ -35,6 +35,28 @@ func some() map[string]Drawing {
 	}
 }
 
+// A trial that lacks a conditional parameter has one line from its first value to the objective.
+func TestParallelLinesReachObjective(t *testing.T) {
+	figure := Parallel{
+		Axes:  []Axis{{Label: "lr"}, {Label: "width"}, {Label: "momentum"}, {Label: "loss"}},
+		Lines: [][]float64{{1, 16, 0.9, 3}, {2, 32, math.NaN(), 2}, {3, math.NaN(), math.NaN(), 1}},
+	}
+	var svg bytes.Buffer
+	if _, err := Write(&svg, figure, "svg", Column); err != nil {
+		t.Fatal(err)
+	}
+	ends := regexp.MustCompile(`d="M([\d.]+),[^"M]*L([\d.]+),[\d.]+"[^>]*stroke-width:0\.9\b`)
+	lines := ends.FindAllStringSubmatch(svg.String(), -1)
+	if len(lines) != len(figure.Lines) {
+		t.Fatalf("got %d lines, want %d:\n%s", len(lines), len(figure.Lines), &svg)
+	}
+	for _, line := range lines {
+		if !slices.Equal(line[1:], lines[0][1:]) {
+			t.Errorf("one line spans %v, and another %v", line[1:], lines[0][1:])
+		}
+	}
+}
+
 func TestWrite(t *testing.T) {
 	for kind, d := range some() {
 		for _, format := range Formats() {

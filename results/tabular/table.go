@@ -44,7 +44,7 @@ const gap = "  "
 func Write(w io.Writer, columns []Column, limit int) error {
 	lines, left := Lines(columns, limit)
 	if len(left) > 0 {
-		lines = append(lines, droppedLabel+strings.Join(left, ", "))
+		lines = append(lines, Wrap(droppedLabel+" "+strings.Join(left, ", "), max(limit, len(droppedLabel)))...)
 	}
 	for _, l := range lines {
 		if _, err := io.WriteString(w, l+"\n"); err != nil {
@@ -186,7 +186,8 @@ func shrink(columns []Column, limit int) {
 	}
 }
 
-const droppedLabel = "columns that do not fit: "
+// droppedLabel is never wrapped, so that IsAbridged finds it.
+const droppedLabel = "columns that do not fit:"
 
 // IsAbridged reports whether a printed table has dropped a column or shortened a cell.
 func IsAbridged(table string) bool {

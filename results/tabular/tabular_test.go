@@ -89,19 +89,22 @@ columns that do not fit: trial
 index  path           层    loss
     0  /data/im…dogs  学习  0.25
    12  /data/im…cats  b     1.50
-columns that do not fit: trial, speed
+columns that do not fit: trial,
+  speed
 `},
 		{12, `
 index  loss
     0  0.25
    12  1.50
-columns that do not fit: trial, path, 层, speed
+columns that do not fit:
+  trial, path, 层, speed
 `},
 		{8, `
 index  …
     0  …
    12  …
-columns that do not fit: trial, path, 层, speed
+columns that do not fit:
+  trial, path, 层, speed
 `},
 	} {
 		var b strings.Builder

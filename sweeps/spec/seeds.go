@@ -85,7 +85,7 @@ func (p *Plan) Repeat(index int64, r Repetition) (sweeps.Planned, error) {
 		t.Origin.Kind = sweeps.OriginRepeated
 		t.Why = fmt.Sprintf("it repeats trial %d with %s=%d", r.Of, names[0], r.Seed)
 	case Race:
-		t.Why = fmt.Sprintf("settling repeats trial %d with another seed, to compare it with its rivals", r.Of)
+		t.Why = fmt.Sprintf("settling repeats trial %d with another seed, to compare it with the other contenders", r.Of)
 	case Fresh:
 		t.Why = fmt.Sprintf("settling repeats trial %d with a fresh seed, to measure the winner without selection bias", r.Of)
 	}

@@ -38,7 +38,7 @@ type Phase int
 const (
 	// Planned is a trial of the sweep's method, or one that a user added.
 	Planned Phase = iota
-	// Race is a repetition that decides between the leader and its rivals.
+	// Race is a repetition that decides between the leader and its contenders.
 	Race
 	// Fresh is a repetition of the winner that decides nothing, so its result is unbiased.
 	Fresh
