@@ -9,6 +9,7 @@ import (
 	"gonum.org/v1/gonum/stat/combin"
 
 	"swath/results"
+	"swath/sweeps"
 )
 
 // failurePatterns names the parameter values that separate the configurations with an error from those that finished.
@@ -17,20 +18,30 @@ func (c *Conclusion) failurePatterns() string {
 		return "" // each part has its own note
 	}
 	// Seeds are no independent evidence, so configurations count instead of trials.
-	var finished, failed []*Configuration
+	hasFinished := map[int64]bool{}
+	for _, r := range c.rows {
+		hasFinished[r.Index] = r.State == sweeps.TrialFinished
+	}
+	var finished, failed, diverged []*Configuration
 	for _, s := range c.Configurations {
-		if s.Failed == s.runs() {
+		switch {
+		case s.Failed == s.runs():
 			failed = append(failed, s)
-		} else if s.Count+s.Stopped+s.Diverged > 0 || c.roles.progress != nil { // a smaller budget is in no count
+		case s.Diverged == s.runs():
+			diverged = append(diverged, s)
+		case slices.ContainsFunc(slices.Concat(s.Trials, s.OtherTrials), func(trial int64) bool { return hasFinished[trial] }):
 			finished = append(finished, s)
 		}
 	}
 	var said []string
 	byError := groupBy(failed, func(s *Configuration) string { return results.ErrorKind(s.failure) })
 	for _, group := range byError {
-		if pattern := c.failurePattern(group, finished, 0.05/float64(len(byError))); pattern != "" {
+		if pattern := c.failurePattern(group, slices.Concat(finished, diverged), 0.05/float64(len(byError))); pattern != "" {
 			said = append(said, fmt.Sprintf("%d failed configurations have %s, and no finished one does.", len(group), pattern))
 		}
+	}
+	if pattern := c.failurePattern(diverged, finished, 0.05); pattern != "" {
+		said = append(said, fmt.Sprintf("%d diverged configurations have %s, and none with a result does.", len(diverged), pattern))
 	}
 	return strings.Join(said, " ")
 }
@@ -42,7 +53,7 @@ func (c *Conclusion) failurePattern(failed, finished []*Configuration, level flo
 	k, n := float64(len(failed)), float64(len(failed)+len(finished))
 	parameters := float64(len(c.Names))
 	chance := parameters * (n/k + 2) / math.Exp(combin.LogGeneralizedBinomial(n, k))
-	if chance > level {
+	if k == 0 || chance > level {
 		return ""
 	}
 	values, thresholds := c.sharedConditions(failed)

@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"math"
 	"testing"
 
 	"swath/results"
@@ -31,6 +32,40 @@ func TestFailurePatterns(t *testing.T) {
 		}
 		if got := concluded(t, "method: grid\n", rows).failurePatterns(); got != test.want {
 			t.Errorf("%s: the note is %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestPatternsOfTrialsWithoutAResult(t *testing.T) {
+	var diverging, failing []results.Row
+	for i := range int64(40) {
+		row := tried(float64(i), "a", i%4, "b", i/4)
+		diverged, failed := row, row
+		if i%4 == 3 {
+			diverged = tried(math.NaN(), "a", i%4, "b", i/4)
+			failed = results.Row{Params: row.Params, State: sweeps.TrialFailed, Error: "out of memory"}
+		}
+		diverging, failing = append(diverging, diverged), append(failing, failed)
+	}
+	const want = "10 diverged configurations have a=3, and none with a result does."
+	if got := concluded(t, "method: grid\n", diverging).failurePatterns(); got != want {
+		t.Errorf("the note is %q, want %q", got, want)
+	}
+	failing[19].State, failing[19].Error = sweeps.TrialFinished, ""
+	if got := concluded(t, "method: grid\n", failing).failurePatterns(); got != "" {
+		t.Errorf("a trial with a=3 finished without a value, but the note is %q", got)
+	}
+}
+
+func TestTwoValuesAreNoRangeToWiden(t *testing.T) {
+	var rows []results.Row
+	for i := range int64(30) {
+		x := float64(i) / 30
+		rows = append(rows, tried(float64(-(i%2))+(x-0.5)*(x-0.5), "flag", 1+i%2, "x", x))
+	}
+	for _, e := range concluded(t, "method: random\nrun_cap: 30\n", rows).findEdges() {
+		if e.name == "flag" {
+			t.Errorf("the advice is to widen %+v", e)
 		}
 	}
 }

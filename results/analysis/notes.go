@@ -265,7 +265,10 @@ func (c *Conclusion) findEdges() (found []edge) {
 		// The winner of a random search may be some way from the end, because it owes its rank to the other parameters too.
 		// TestEdgeAdvice in package calibration measures these thresholds.
 		optimaAtEnd := count(model.optima[name], func(v any) bool { return distance(v) <= 0.1 && c.nearBound(name, v, end, 0.17) })
-		if leadersAtEnd || optimaAtEnd > len(model.optima[name])*3/5 {
+		// One of two values always wins at an end, so that is no trend.
+		hasInnerValue := slices.ContainsFunc(values, func(v any) bool { return distance(v) > 0 && distance(v) < 1 })
+		modelPrefersEnd := hasInnerValue && optimaAtEnd > len(model.optima[name])*3/5
+		if leadersAtEnd || modelPrefersEnd {
 			found = append(found, edge{name, end, best})
 		}
 	}

@@ -195,6 +195,9 @@ func (c *Conclusion) WriteConfigurations(w io.Writer, d *results.Dataset, maxWid
 	if slices.ContainsFunc(list, func(s *Configuration) bool { return s.Over > 0 }) {
 		add(results.Heading{Name: "infeasible"}, func(_ int, s *Configuration) any { return s.Over })
 	}
+	if slices.ContainsFunc(list, func(s *Configuration) bool { return s.Count == 0 && s.Lost() != "" }) {
+		add(results.Heading{Name: "no result", Rank: 1}, func(_ int, s *Configuration) any { return s.Lost() })
+	}
 	err := results.WriteTable(w, results.Table, headings, rows, results.Layout{MaxWidth: maxWidth, Brief: true})
 	if more := total - len(list); more > 0 {
 		fmt.Fprintf(w, "... and %s\n", plural.Count(more, "more configuration"))
