@@ -207,3 +207,12 @@ func TestImportanceNamesStoppedAndExtremeTrials(t *testing.T) {
 	}
 	contains(t, ImportancesOf(file, rows).Describe("loss"), "6 trials that stopped early", "`class != \"stopped\"`", "2 extreme results", "`index not in [3, 17]`")
 }
+
+func TestSortKeepsTheOrderOfTiedImportances(t *testing.T) {
+	list := Importances{Parameters: []Importance{{Parameter: "lr", Share: 1}, {Parameter: "width"}, {Parameter: "depth"}}}
+	names := []string{"absent", "depth", "lr", "width"}
+	list.Sort(names)
+	if want := []string{"lr", "width", "depth", "absent"}; !slices.Equal(names, want) {
+		t.Errorf("got %v, want %v", names, want)
+	}
+}

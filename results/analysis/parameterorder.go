@@ -9,11 +9,11 @@ import (
 
 // Sort puts the most important parameters first. Every table and label that lacks room drops the last ones of this order.
 func (l Importances) Sort(names []string) {
-	share := map[string]float64{}
-	for _, p := range l.Parameters {
-		share[p.Parameter] = p.Share
+	place := map[string]int{} // negative, so that parameters without an importance come last
+	for i, p := range l.Parameters {
+		place[p.Parameter] = i - len(l.Parameters)
 	}
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(share[b], share[a]) })
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(place[a], place[b]) })
 }
 
 // ParameterOrder returns the parameters that differ, for the columns of a table. The separate and compared ones come first, because

@@ -217,7 +217,10 @@ func (c *Conclusion) contenderSentences() (said []string) {
 		return append(said, "All other configurations with a result are significantly worse.")
 	}
 	if distant := count(others, func(s *Configuration) bool { return s.Undecided }); distant > 0 {
-		said = append(said, "Far behind, but too noisy to rule out: "+plural.Count(distant, "contender")+".")
+		if len(contenders) == 1 {
+			return append(said, "It is far behind, but too noisy to rule out.")
+		}
+		said = append(said, fmt.Sprintf("Far behind, but too noisy to rule out: %d of them.", distant))
 	}
 	return said
 }

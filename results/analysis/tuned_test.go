@@ -126,7 +126,7 @@ func TestANoisyConfigurationFarBehindIsUndecided(t *testing.T) {
 			t.Errorf("%s is undecided: %t", s.Name, s.Undecided)
 		}
 	}
-	contains(t, c.Answer, "Far behind, but too noisy to rule out: 1 contender.")
+	contains(t, c.Answer, "Far behind, but too noisy to rule out: 1 of them.")
 	if noisy := c.Configurations[slices.IndexFunc(c.Configurations, func(s *Configuration) bool { return s.Label == "x=3" })]; !noisy.Rival {
 		t.Error("an undecided configuration is still a rival")
 	}

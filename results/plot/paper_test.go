@@ -300,3 +300,24 @@ func TestRowsHaveDistinctLabels(t *testing.T) {
 		t.Errorf("the label %q does not end with a whole value", got)
 	}
 }
+
+func TestParallelLinePassesBelowAxisWithoutValue(t *testing.T) {
+	figure := Parallel{Axes: make([]Axis, 3), Lines: [][]float64{{1, 0.9, 1}, {2, math.NaN(), 2}}}
+	var svg bytes.Buffer
+	if _, err := Write(&svg, figure, "svg", Column); err != nil {
+		t.Fatal(err)
+	}
+	lowest := func(pattern string) float64 {
+		least := math.Inf(1)
+		for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(svg.String(), -1) {
+			y, _ := strconv.ParseFloat(match[1], 64)
+			least = min(least, y)
+		}
+		return least
+	}
+	line := lowest(`L[\d.]+,([\d.]+)L[^>]*stroke-width:0\.9\b`)
+	axis := lowest(`M[\d.]+,([\d.]+)L[^>]*stroke-width:0\.6\b`)
+	if line >= axis || math.IsInf(axis, 0) {
+		t.Errorf("the line passes at %v, and the axis begins at %v", line, axis)
+	}
+}

@@ -40,7 +40,7 @@ func (f Parallel) paint(p *page) bool {
 	}
 	left := p.Min.X + p.font*0.3
 	right := p.Max.X - p.font*0.3
-	top, bottom := p.Max.Y-p.font*2.9, p.Min.Y+p.font*0.5
+	top, bottom := p.Max.Y-p.font*2.9, p.Min.Y+p.font*1.2
 	for _, s := range scales {
 		s.fit(int(top-bottom), func(string) int { return int(p.font * 2) })
 	}
@@ -77,7 +77,8 @@ func (f Parallel) paint(p *page) bool {
 		var points []vg.Point
 		for i, v := range line {
 			s := scales[i]
-			if !s.has(v) { // the line passes the axis, so that it still reaches the last one
+			if !s.has(v) { // the line passes below the axis, because a crossing would suggest a value
+				points = append(points, vg.Point{X: across(i), Y: bottom - p.font})
 				continue
 			}
 			// Lines through names or few numbers would lie on top of each other, so each line is shifted a little.
@@ -87,9 +88,7 @@ func (f Parallel) paint(p *page) bool {
 			}
 			points = append(points, vg.Point{X: across(i), Y: upTo(s.place(v)) + aside})
 		}
-		if len(points) > 1 {
-			p.line(shade(0.95*(1-good)), thick, nil, points...)
-		}
+		p.line(shade(0.95*(1-good)), thick, nil, points...)
 	}
 	for i, s := range scales {
 		p.line(ink, 0.6, nil, vg.Point{X: across(i), Y: bottom}, vg.Point{X: across(i), Y: top})
