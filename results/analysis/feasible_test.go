@@ -218,3 +218,29 @@ func TestShortlistHasTheBestConfigurationWithoutADivergedSeed(t *testing.T) {
 		t.Errorf("x=%d is not among the %d trials of the shortlist: %v", stable, len(short), err)
 	}
 }
+
+func TestExclusionBySomeSeedsIsExplained(t *testing.T) {
+	file := rankedFile(t, latencyGrid+"repeat: 2\nparameters: {x: {values: [0, 1]}}")
+	for name, c := range map[string]struct {
+		acc, latency [2]float64 // of the seeds of x=1
+		explained    bool
+	}{
+		"better mean":       {[2]float64{0.79, 0.78}, [2]float64{5, 15}, true},
+		"better trial":      {[2]float64{0.9, 0.1}, [2]float64{5, 15}, true},
+		"worse":             {[2]float64{0.6, 0.5}, [2]float64{5, 15}, false},
+		"all seeds violate": {[2]float64{0.9, 0.8}, [2]float64{15, 15}, false},
+		"no seed violates":  {[2]float64{0.9, 0.1}, [2]float64{5, 5}, false},
+	} {
+		var trials []*sweeps.Trial
+		for seed, latency := range c.latency {
+			trials = append(trials,
+				latencyTrial(sweeps.Params{"x": int64(0), "seed": int64(seed)}, 0.8-0.1*float64(seed), 5, 5, 5),
+				latencyTrial(sweeps.Params{"x": int64(1), "seed": int64(seed)}, c.acc[seed], latency, latency, latency))
+		}
+		conclusion := Conclude(file, readings(t, file, trials)[0])
+		said := strings.Join(conclusion.infeasibleSentences(conclusion.Configurations[0]), " ")
+		if strings.HasSuffix(said, "constraint: trial 1.") != c.explained {
+			t.Errorf("%s: got %q", name, said)
+		}
+	}
+}

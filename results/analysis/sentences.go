@@ -99,7 +99,7 @@ func (c *Conclusion) sentences() (said []string) {
 			subject += " that meets the constraint " + c.constraints
 		}
 		say("%s is %s, with %s.", subject, best.Label, leading)
-		said = append(said, c.contenderSentences()...)
+		said = slices.Concat(said, c.infeasibleSentences(best), c.contenderSentences())
 		c.shortLead = subject + " has " + reached + "."
 	}
 	said = slices.Insert(said, min(1, len(said)), c.baselineSentences()...)
