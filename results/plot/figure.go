@@ -103,9 +103,13 @@ func (f Figure) Draw(size Size) []string {
 	height := max(size.Height-3, leastHeight) // without the line of the label, the axis and its numbers
 	y.fit(height, func(string) int { return 2 })
 	left, right := 0, 0
-	for i, t := range y.ticks {
-		y.ticks[i].label = tabular.Shorten(t.label, size.Width/2)
-		left = max(left, tabular.Width(y.ticks[i].label))
+	var rows []string
+	for _, t := range y.ticks {
+		rows = append(rows, t.label)
+	}
+	for i, row := range shortenRows(rows, size.Width/2, tabular.Cut) {
+		y.ticks[i].label = row
+		left = max(left, tabular.Width(row))
 	}
 	for _, s := range f.Series {
 		if s.Label != "" {

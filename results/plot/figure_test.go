@@ -116,3 +116,23 @@ func TestDrawFits(t *testing.T) {
 		}
 	}
 }
+
+func TestNarrowHeatMapShowsAllColumns(t *testing.T) {
+	h := HeatMap{X: Axis{Names: []string{"a", "b", "c"}}, Y: Axis{Names: []string{"y"}}, Values: [][]float64{{1, 2, 3}}}
+	got := strings.Join(h.Draw(Size{Width: 20}), "\n")
+	for _, want := range []string{"1.00", "2.00", "3.00", "a", "b", "c"} {
+		if strings.Count(got, want) != 1 {
+			t.Errorf("want %q once in:\n%s", want, got)
+		}
+	}
+}
+
+func TestRowLabelsLoseTheirLastValues(t *testing.T) {
+	f := Figure{
+		Y:      Axis{Names: []string{"#1, 0.001, adam, 1024, 0.00035671", "#2, 0.001, adam, 2048, 0.00012011"}},
+		Series: []Series{{Points: []Point{{X: 1, Y: 0}, {X: 2, Y: 1}}}},
+	}
+	if got := strings.Join(f.Draw(Size{Width: 40, Height: 12}), "\n"); strings.Count(got, "0.001, adam,…┤") != 2 {
+		t.Errorf("want whole values in:\n%s", got)
+	}
+}

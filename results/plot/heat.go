@@ -70,7 +70,7 @@ func (h HeatMap) digits(v, low, high float64) string {
 // shades show how good a number is without colours. The best is the darkest.
 var shades = []string{"  ", "░░", "▒▒", "▓▓", "██"}
 
-// Draw returns the map as lines of text.
+// Draw returns the map as lines of text. Columns that do not fit continue below.
 func (h HeatMap) Draw(size Size) []string {
 	low, high, some := h.limits()
 	if !some {
@@ -88,30 +88,31 @@ func (h HeatMap) Draw(size Size) []string {
 	for _, name := range h.X.Names {
 		cell = max(cell, min(tabular.Width(tabular.Clean(name)), mostLabel))
 	}
-	columns := max(1, min(len(h.X.Names), (size.Width-left-1)/(cell+2)))
+	columns := max(1, (size.Width-left-1)/(cell+2))
 	lines := []string{tabular.Cut(tabular.Clean(h.Y.Label+" ↑   "+h.Label), size.Width)}
-	for i := len(h.Values) - 1; i >= 0; i-- {
-		line := tabular.Pad(tabular.Shorten(tabular.Clean(h.Y.Names[i]), mostLabel), left, true) + "│"
-		for j, v := range h.Values[i][:columns] {
-			shade := "  "
-			if !math.IsNaN(v) && !math.IsInf(v, 0) {
-				shade = shades[int(h.good(v, low, high)*float64(len(shades)-1)+0.5)]
+	for from := 0; from < len(h.X.Names); from += columns {
+		to := min(from+columns, len(h.X.Names))
+		for i := len(h.Values) - 1; i >= 0; i-- {
+			line := tabular.Pad(tabular.Shorten(tabular.Clean(h.Y.Names[i]), mostLabel), left, true) + "│"
+			for j := from; j < to; j++ {
+				shade := "  "
+				if v := h.Values[i][j]; !math.IsNaN(v) && !math.IsInf(v, 0) {
+					shade = shades[int(h.good(v, low, high)*float64(len(shades)-1)+0.5)]
+				}
+				line += "  " + tabular.Pad(h.text(i, j, low, high)+" "+shade, cell, true)
 			}
-			line += "  " + tabular.Pad(h.text(i, j, low, high)+" "+shade, cell, true)
+			lines = append(lines, strings.TrimRight(line, " "))
 		}
-		lines = append(lines, strings.TrimRight(line, " "))
+		names := strings.Repeat(" ", left) + " "
+		for _, name := range h.X.Names[from:to] {
+			names += "  " + tabular.Pad(tabular.Shorten(tabular.Clean(name), mostLabel), cell, true)
+		}
+		label := tabular.Cut(tabular.Clean(h.X.Label)+" →", size.Width)
+		width := (to - from) * (cell + 2)
+		lines = append(lines, strings.Repeat(" ", left)+"└"+strings.Repeat("─", width), names,
+			strings.Repeat(" ", left+1)+strings.Repeat(" ", max(0, width-tabular.Width(label)))+label)
 	}
-	names := strings.Repeat(" ", left) + " "
-	for _, name := range h.X.Names[:columns] {
-		names += "  " + tabular.Pad(tabular.Shorten(tabular.Clean(name), mostLabel), cell, true)
-	}
-	label := tabular.Cut(tabular.Clean(h.X.Label)+" →", size.Width)
-	if columns < len(h.X.Names) {
-		label += " (the first columns: the terminal has no room for more)"
-	}
-	width := columns * (cell + 2)
-	return append(lines, strings.Repeat(" ", left)+"└"+strings.Repeat("─", width), names,
-		strings.Repeat(" ", left+1)+strings.Repeat(" ", max(0, width-tabular.Width(label)))+label)
+	return lines
 }
 
 func (h HeatMap) height(size Page) float64 { return size.Width * 0.68 }

@@ -261,13 +261,13 @@ func (p *page) shorten(s string, width vg.Length) string {
 
 // shortenRows shortens the labels of rows. A list loses whole values, because a part of a number is misleading. Labels that would
 // look the same show the part in which they differ.
-func (p *page) shortenRows(labels []string, width vg.Length) []string {
+func shortenRows[Width any](labels []string, width Width, cut func(string, Width) string) []string {
 	const mostLetters, fewestLetters = 40, 8
 	short := slices.Clone(labels)
 	for letters := mostLetters; ; letters-- {
 		distinct := map[string]bool{}
 		for i, label := range short {
-			short[i] = p.shorten(label, width)
+			short[i] = cut(label, width)
 			if end := strings.LastIndex(short[i], ","); end > 0 && short[i] != label {
 				short[i] = short[i][:end] + ",…"
 			}
