@@ -13,6 +13,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/sweeps/command"
 )
@@ -153,5 +154,5 @@ func lastOf(all []*sweeps.SweepStatus, matches sweepFilter, user string) *sweeps
 func ranIn(sw *sweeps.Sweep, dir string) bool {
 	typed := filepath.Join(dir, sw.File)
 	return sweepfile.SameDirectory(sw.WorkDir, dir) ||
-		!filepath.IsAbs(sw.File) && sweepfile.IsFile(typed) && sweepfile.SameDirectory(sw.WorkDir, filepath.Dir(typed))
+		!filepath.IsAbs(sw.File) && fileio.IsFile(typed) && sweepfile.SameDirectory(sw.WorkDir, filepath.Dir(typed))
 }

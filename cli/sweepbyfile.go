@@ -13,6 +13,7 @@ import (
 
 	"swath/cli/app"
 	"swath/cli/sweepfile"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -62,7 +63,7 @@ func (a *invocation) replacePaths(ctx context.Context, names []string) error {
 func sweepFileIn(name string) string {
 	for end := len(name); end > 0; end = strings.LastIndex(name[:end], "/") {
 		file := name[:end]
-		if slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(file))) && sweepfile.IsFile(file) {
+		if slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(file))) && fileio.IsFile(file) {
 			return file
 		}
 	}

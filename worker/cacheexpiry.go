@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"swath/internal/chunk"
+	"swath/internal/fileio"
 )
 
 // folderExpiry is how long an unused directory stays in the cache.
@@ -71,7 +72,7 @@ func hasWrittenFiles(dir string) (found bool) {
 // thinnedFile marks a snapshot that has only the files that trials wrote. They keep their paths until the snapshot is needed again.
 const thinnedFile = "expired"
 
-func isThinned(dir string) bool { return isFile(filepath.Join(dir, thinnedFile)) }
+func isThinned(dir string) bool { return fileio.IsFile(filepath.Join(dir, thinnedFile)) }
 
 // thin removes the unpacked files from a snapshot. What remains after an error only takes space.
 func thin(dir string) {

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"swath/internal/fileio"
 )
 
 func TestExpiryKeepsWhatTrialsWrote(t *testing.T) {
@@ -33,7 +35,7 @@ func TestExpiryKeepsWhatTrialsWrote(t *testing.T) {
 			t.Fatal(err)
 		}
 		dc.removeUnused()
-		if isFile(filepath.Join(dir, "tree", "train.py")) != (c.written == "tree/train.py") || isThinned(dir) != c.kept {
+		if fileio.IsFile(filepath.Join(dir, "tree", "train.py")) != (c.written == "tree/train.py") || isThinned(dir) != c.kept {
 			t.Errorf("%s: unchanged files remain, or the rest counts as a snapshot", c.name)
 		}
 		if _, err := os.Stat(filepath.Join(dir, c.written)); (err == nil) != c.kept {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -20,7 +21,7 @@ func placeFunction(task *sweeps.Task) *sweeps.Task {
 	}
 	placed := *task
 	usersData := slices.DeleteFunc(slices.Clone(task.Data), func(d sweeps.Data) bool { return strings.HasPrefix(d.Path, sweeps.FunctionArrays) })
-	hasOriginal := isFile(task.Program) && isFile(task.Command[0]) && isDir(task.WorkDir)
+	hasOriginal := fileio.IsFile(task.Program) && fileio.IsFile(task.Command[0]) && isDir(task.WorkDir)
 	if hasOriginal && len(task.Setup) == 0 { // the caller's interpreter would not find what a setup installs
 		placed.Code.Digest, placed.Data = "", usersData
 		return &placed

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/fileio"
 	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
@@ -35,7 +36,7 @@ func TestMissingDataIsFetched(t *testing.T) {
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) {
 		cfg.Binary, cfg.DataDir, cfg.Slots = binary, dir, 2
 		cfg.Lacks = func(string, sweeps.Params) (string, error) {
-			if isFile(set) {
+			if fileio.IsFile(set) {
 				return "", nil
 			}
 			return "faces", nil

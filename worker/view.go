@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"swath/internal/environ"
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/worker/code"
@@ -85,7 +86,7 @@ func viewEnv(v *view.View, p view.Project, env []string) []string {
 		changed = append(changed, "PYTHONPATH="+v.SearchPath(list))
 	}
 	// `uv run` would install the view's copy of the project into the user's environment, which all trials share.
-	hasProject := isFile(filepath.Join(p.Dir, "pyproject.toml")) || isFile(filepath.Join(p.Root, "pyproject.toml"))
+	hasProject := fileio.IsFile(filepath.Join(p.Dir, "pyproject.toml")) || fileio.IsFile(filepath.Join(p.Root, "pyproject.toml"))
 	if _, set := environ.Lookup(env, "UV_PROJECT"); hasProject && !set {
 		changed = append(changed, "UV_PROJECT="+p.Dir)
 	}

@@ -12,7 +12,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
-	"swath/cli/sweepfile"
+	"swath/internal/fileio"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/results/analysis"
@@ -93,7 +93,7 @@ func (a *commands) replay(ctx context.Context, sweep string, opt replayOptions) 
 // earlyStop reads a rule from the flag's text, or from the sweep file that the flag names.
 func (a *commands) earlyStop(text string, o sweeps.Objective) (spec.EarlyStop, error) {
 	source, name := []byte(text), "--early-terminate"
-	if !strings.ContainsAny(text, "{:\n") || sweepfile.IsFile(text) {
+	if !strings.ContainsAny(text, "{:\n") || fileio.IsFile(text) {
 		var err error
 		if source, err = a.files.ReadSource(text); err != nil {
 			return nil, err

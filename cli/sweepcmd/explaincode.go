@@ -16,6 +16,7 @@ import (
 	"swath/cli/sweepfile"
 	"swath/coordinator/explain"
 	"swath/internal/chunk"
+	"swath/internal/fileio"
 	"swath/internal/plural"
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -195,7 +196,7 @@ func relocated(run *sweeps.Provenance, root string, out restoredCode, text sweep
 			}
 		}
 		parent := filepath.Dir(filepath.Dir(filepath.Join(out.Path, f.Path)))
-		isInstallable := parent == root || filepath.Base(parent) == "src" && !sweepfile.IsFile(filepath.Join(parent, "__init__.py"))
+		isInstallable := parent == root || filepath.Base(parent) == "src" && !fileio.IsFile(filepath.Join(parent, "__init__.py"))
 		if path.Base(f.Path) == "__init__.py" && isInstallable && !slices.Contains(packages, parent) {
 			packages = append(packages, parent)
 		}

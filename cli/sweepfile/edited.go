@@ -23,7 +23,7 @@ func PathOf(sw *sweeps.Sweep) string {
 	if !filepath.IsAbs(sw.File) {
 		candidates = []string{filepath.Join(sw.WorkDir, sw.File), filepath.Join(sw.WorkDir, filepath.Base(sw.File))}
 	}
-	if i := slices.IndexFunc(candidates, IsFile); i >= 0 {
+	if i := slices.IndexFunc(candidates, fileio.IsFile); i >= 0 {
 		return candidates[i]
 	}
 	return ""

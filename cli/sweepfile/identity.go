@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"swath/cli/home"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -28,7 +29,7 @@ func IsNumberedName(name, of string) bool {
 // OwnsSweep reports whether a sweep belongs to the file's directory. If the sweep's directory no longer exists and the
 // program is the same, the directory is assumed to have moved.
 func (f *File) OwnsSweep(sw *sweeps.Sweep) bool {
-	return sw.WorkDir == "" || SameDirectory(sw.WorkDir, f.WorkDir) || (!exists(sw.WorkDir) && f.hasProgramOf(sw))
+	return sw.WorkDir == "" || SameDirectory(sw.WorkDir, f.WorkDir) || (!fileio.Exists(sw.WorkDir) && f.hasProgramOf(sw))
 }
 
 // hasProgramOf reports whether a sweep was submitted with this version of the program, or has run it.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"swath/internal/fileio"
 )
 
 // includeResolver finds the files that a sweep file takes values from: in the current directory, or else beside the sweep file.
@@ -26,7 +28,7 @@ func (file includeResolver) list(pattern string) (names []string, err error) {
 }
 
 func (file includeResolver) read(name string) ([]byte, error) {
-	if !filepath.IsAbs(name) && !exists(name) {
+	if !filepath.IsAbs(name) && !fileio.Exists(name) {
 		name = filepath.Join(filepath.Dir(string(file)), name)
 	}
 	return os.ReadFile(name)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/internal/suggest"
 	"swath/sweeps"
 	"swath/sweeps/library"
@@ -13,7 +14,7 @@ import (
 // read.
 func (a *Loader) ReadSource(file string) ([]byte, error) {
 	name, ok := strings.CutPrefix(file, "@")
-	if !ok || IsFile(file) {
+	if !ok || fileio.IsFile(file) {
 		source, err := a.ReadFile(file)
 		if _, known := library.Get(file); known && err != nil {
 			return nil, fmt.Errorf("%w\nhint: for the built-in sweep, write @%s", err, file)

@@ -21,6 +21,7 @@ import (
 	"swath/cli/config"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -78,7 +79,7 @@ func (opt *Options) AddFlags(f *pflag.FlagSet) {
 // OneFileArg returns an error unless there is exactly one argument, the sweep file.
 func OneFileArg(cmd *cobra.Command, args []string) error {
 	for _, arg := range args {
-		if len(args) > 1 && command.Script(arg, nil) && IsFile(arg) { // as in python train.py
+		if len(args) > 1 && command.Script(arg, nil) && fileio.IsFile(arg) { // as in python train.py
 			return fmt.Errorf("%s takes one file, without an interpreter or arguments\nhint: run `%[1]s %s`", cmd.CommandPath(), command.Quoted(arg))
 		}
 	}
@@ -243,16 +244,16 @@ func (f *File) chooseWorkDir() {
 		return
 	}
 	for _, name := range append(f.modules(), f.programFiles()...) {
-		if IsFile(filepath.Join(f.WorkDir, name)) {
+		if fileio.IsFile(filepath.Join(f.WorkDir, name)) {
 			return
 		}
-		if IsFile(filepath.Join(dir, name)) {
+		if fileio.IsFile(filepath.Join(dir, name)) {
 			f.WorkDir = dir
 			return
 		}
 	}
 	for _, name := range f.Spec.Data {
-		if !exists(filepath.Join(f.WorkDir, name)) && exists(filepath.Join(dir, name)) {
+		if !fileio.Exists(filepath.Join(f.WorkDir, name)) && fileio.Exists(filepath.Join(dir, name)) {
 			f.WorkDir = dir
 			return
 		}
@@ -284,17 +285,6 @@ func (f *File) programFiles() []string {
 	return names
 }
 
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
-}
-
-// IsFile reports whether path is a regular file.
-func IsFile(path string) bool {
-	st, err := os.Stat(path)
-	return err == nil && st.Mode().IsRegular()
-}
-
 // Check finds errors that would make every trial fail, before anything is recorded: a missing trainer or program, or
 // parameters that the trainer rejects.
 func (f *File) Check() error {
@@ -306,7 +296,7 @@ func (f *File) Check() error {
 
 // checkProgram looks for the program on this machine.
 func (f *File) checkProgram() error {
-	if p := f.Spec.Task().Program; p != "" && !IsFile(filepath.Join(f.WorkDir, p)) && !(filepath.IsAbs(p) && IsFile(p)) && !installed(p) {
+	if p := f.Spec.Task().Program; p != "" && !fileio.IsFile(filepath.Join(f.WorkDir, p)) && !(filepath.IsAbs(p) && fileio.IsFile(p)) && !installed(p) {
 		return f.Spec.ErrorAt("program", "program %s: no such file in %s or beside the sweep file\n"+
 			"hint: run swath where the program is, or pass --no-check if only the workers have it", p, f.WorkDir)
 	}
@@ -330,12 +320,12 @@ func (f *File) checkProgram() error {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(f.WorkDir, path)
 		}
-		if !IsFile(path) {
+		if !fileio.IsFile(path) {
 			return f.Spec.ErrorAt("command", "program %s: no such file\nhint: correct the command, or pass --no-check if only the workers have it", path)
 		}
 		return nil
 	}
-	if _, err := exec.LookPath(name); err != nil && name != "python" && !IsFile(filepath.Join(f.WorkDir, name)) {
+	if _, err := exec.LookPath(name); err != nil && name != "python" && !fileio.IsFile(filepath.Join(f.WorkDir, name)) {
 		return f.Spec.ErrorAt("command", "program %q is not on the PATH\nhint: install it or correct the command, or pass --no-check if only the workers have it", name)
 	}
 	return nil

@@ -132,7 +132,7 @@ func savedPaths(dir, program string) []command.SavedPath {
 // unused returns the name of a file that does not exist yet.
 func unused(name, ending string) string {
 	file := name + ending
-	for n := 2; exists(file); n++ {
+	for n := 2; fileio.Exists(file); n++ {
 		file = fmt.Sprintf("%s-%d%s", name, n, ending)
 	}
 	return file

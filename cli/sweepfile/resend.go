@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"swath/cli/home"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -13,7 +14,7 @@ import (
 
 // Unsent reports whether this machine has code or data of the file's sweep that other machines cannot get from the coordinator.
 func (f *File) Unsent(sw *sweeps.Sweep) bool {
-	return exists(f.WorkDir) && (sw.Code.Digest == "" && f.canCopy() || lacksData(sw))
+	return fileio.Exists(f.WorkDir) && (sw.Code.Digest == "" && f.canCopy() || lacksData(sw))
 }
 
 func lacksData(sw *sweeps.Sweep) bool {
@@ -48,7 +49,7 @@ func isOwn(cl *home.Client, st *sweeps.SweepStatus) bool {
 // snapshot, they run what is in the directory anyway.
 func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) error {
 	f, err := ParseRecorded(st)
-	if err != nil || st.Code.Digest == "" || f.Spec.Snapshot || f.function() != "" || !exists(f.WorkDir) {
+	if err != nil || st.Code.Digest == "" || f.Spec.Snapshot || f.function() != "" || !fileio.Exists(f.WorkDir) {
 		return nil //nolint:nilerr // the coordinator says why it cannot read the file
 	}
 	if !isOwn(cl, st) && sweeps.SameCode(f.codeVersion(), st.Code.Version) {
@@ -69,7 +70,7 @@ func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	}
 	if !f.Spec.Snapshot && f.canCopy() {
 		e.Code, err = a.sendCode(ctx, cl, st.ID, f, true)
-		if st.Code.Digest != "" && !exists(f.WorkDir) { // it was moved meanwhile, so the sweep's snapshot is the only complete one
+		if st.Code.Digest != "" && !fileio.Exists(f.WorkDir) { // it was moved meanwhile, so the sweep's snapshot is the only complete one
 			e.Code, err = sweeps.Code{}, nil
 		}
 		if err != nil {

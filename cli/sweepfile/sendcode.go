@@ -11,6 +11,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/internal/chunk"
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 	"swath/worker/bundle"
@@ -89,7 +90,7 @@ func (f *File) inputs() []any {
 // CurrentCode returns the version of the program that the next attempts of a sweep run; empty if it is not known.
 func CurrentCode(st *sweeps.SweepStatus) string {
 	f, err := ParseRecorded(st)
-	if err != nil || f.Spec.Snapshot || !exists(f.WorkDir) {
+	if err != nil || f.Spec.Snapshot || !fileio.Exists(f.WorkDir) {
 		return st.Code.Version
 	}
 	return f.codeVersion()
@@ -108,7 +109,7 @@ func environment(s *spec.Spec) string {
 // canCopy reports whether this machine has the program, and whether the program can run in a copy.
 func (f *File) canCopy() bool {
 	if dir := f.function(); dir != "" {
-		return exists(dir)
+		return fileio.Exists(dir)
 	}
 	return f.Spec.Trainer == "" && f.Program().Local()
 }

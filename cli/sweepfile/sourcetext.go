@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"swath/cli/home"
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -39,7 +40,7 @@ func (f *File) sourceText() (text sweeps.SourceText) {
 // NoteChanges says which results of a sweep came from other files than its directory has now, before more trials run. hint may be empty.
 func (a *Loader) NoteChanges(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, hint string) {
 	f, err := ParseRecorded(st)
-	if err != nil || st.Finished == 0 || !exists(f.WorkDir) || !isOwn(cl, st) {
+	if err != nil || st.Finished == 0 || !fileio.Exists(f.WorkDir) || !isOwn(cl, st) {
 		return
 	}
 	differences, _ := cl.CompareCode(ctx, st.ID, f.sourceText()) // the results report them in any case
@@ -64,7 +65,7 @@ func ProgramOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, fil
 	if file.Trainer != "" {
 		return &command.Program{}
 	}
-	if isOwn(cl, st) && exists(st.WorkDir) {
+	if isOwn(cl, st) && fileio.Exists(st.WorkDir) {
 		return code.Values(st.WorkDir, file.Task()).Program
 	}
 	text, _ := cl.SourceText(ctx, st.ID) // a viewer may not read it, and an older coordinator has none

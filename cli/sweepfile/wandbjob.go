@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"swath/internal/fileio"
 )
 
 // jobProgram finds the program of a job of W&B Launch; empty if it is not on this machine. A job is named after its
@@ -26,7 +28,7 @@ func jobProgram(job string) string {
 
 // unslashed finds the file whose path below a directory has _ for some of its slashes.
 func unslashed(dir, name string) string {
-	if path := filepath.Join(dir, name); name != "" && IsFile(path) {
+	if path := filepath.Join(dir, name); name != "" && fileio.IsFile(path) {
 		return path
 	}
 	for i := range name {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 )
 
 // CopyDurably copies a file or a tree with its times, and syncs the copy. Absolute links into the tree become relative. Sockets and pipes
@@ -21,7 +22,7 @@ func copyEntry(root, from, to string) error {
 	case info.IsDir():
 		err = copyDir(root, from, to)
 	case info.Mode().IsRegular():
-		err = copyFile(from, to, info.Mode().Perm())
+		err = CopyFile(from, to, true)
 	default:
 		return nil
 	}
@@ -55,16 +56,27 @@ func copyDir(root, from, to string) error {
 	return SyncDir(to)
 }
 
-func copyFile(from, to string, mode fs.FileMode) error {
+// CopyFile copies a file to a new path with its permissions and modification time. It removes an incomplete copy.
+func CopyFile(from, to string, durable bool) error {
 	in, err := os.Open(from)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = in.Close() }() // opened for reading
-	out, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
+	info, err := in.Stat()
+	if err != nil {
+		return err
+	}
+	out, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, info.Mode().Perm())
 	if err != nil {
 		return err
 	}
 	_, err = io.Copy(out, in)
-	return errors.Join(err, out.Sync(), out.Close())
+	if durable {
+		err = errors.Join(err, out.Sync())
+	}
+	if err := errors.Join(err, out.Close(), os.Chtimes(to, time.Time{}, info.ModTime())); err != nil {
+		return errors.Join(err, os.Remove(to))
+	}
+	return nil
 }

@@ -26,7 +26,7 @@ const afhqURL = "https://www.dropbox.com/s/t9l9o3vsx2jai3z/afhq.zip?dl=1"
 func UnpackAFHQ(ctx context.Context, dir string) (string, error) {
 	root, archive := filepath.Join(dir, AFHQ), filepath.Join(dir, AFHQ+".zip")
 	if entries, _ := os.ReadDir(root); len(entries) > 0 { // an empty directory is replaced
-		if !isDir(filepath.Join(root, "train", "dog")) {
+		if !fileio.IsDir(filepath.Join(root, "train", "dog")) {
 			return "", fmt.Errorf("%s exists, but has no directory train/dog; hint: rename it, and repeat the command", root)
 		}
 		return root, nil
@@ -60,7 +60,7 @@ func copyWhole(root string, files fs.FS) error {
 	}
 	complete := filepath.Join(partial, AFHQ) // unlike a temporary directory, other users can read it
 	if err = os.CopyFS(complete, files); err == nil {
-		if isDir(root) {
+		if fileio.IsDir(root) {
 			_ = os.Remove(root) // unless it is empty, renaming reports the error
 		}
 		err = fileio.Rename(complete, root)

@@ -13,6 +13,8 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+
+	"swath/internal/fileio"
 )
 
 // CIFAR10Archive is the file name under which the authors publish the binary version of CIFAR-10.
@@ -111,15 +113,10 @@ func locateCIFAR10(dir string) (string, error) {
 		"the same in " + filepath.Join(dir, cifarFolder),
 		archive,
 	}
-	if part := archive + ".part"; exists(part) {
+	if part := archive + ".part"; fileio.Exists(part) {
 		missing.Unfinished = part
 	}
 	return "", missing
-}
-
-func exists(name string) bool {
-	_, err := os.Stat(name)
-	return err == nil
 }
 
 func (c cifarReader) readFile(ctx context.Context, name string, d *Dataset, file int) error {

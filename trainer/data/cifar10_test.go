@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/fileio"
 	"swath/internal/testutil"
 )
 
@@ -193,7 +194,7 @@ func TestCIFAR10IsUnpackedOnce(t *testing.T) {
 		}
 		wantCIFAR(t, d)
 		entries, err := os.ReadDir(dir)
-		if err != nil || len(entries) != 2 || !exists(filepath.Join(dir, there)) {
+		if err != nil || len(entries) != 2 || !fileio.Exists(filepath.Join(dir, there)) {
 			t.Errorf("beside %s there is %v (%v), want the archive alone", there, entries, err)
 		}
 	}

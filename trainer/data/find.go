@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"os"
+
+	"swath/internal/fileio"
 )
 
 // Find looks for the files of a dataset where [Open] would, and returns what is known about the set. It does not read
@@ -17,7 +19,7 @@ func Find(ctx context.Context, name, dir string) (Set, error) {
 	case err != nil:
 		return Set{}, err
 	case set == nil:
-		if !isDir(root) {
+		if !fileio.IsDir(root) {
 			return Set{}, &MissingError{Set: name, Looked: []string{"the directory " + root}}
 		}
 		folder, err := scanFolder(root)

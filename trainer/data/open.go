@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"swath/internal/fileio"
 )
 
 // Options says how many images of a set to open, and in which shape. The zero value opens a whole set as it is stored.
@@ -151,13 +153,13 @@ func resolve(name, dir string) (set *known, folder string, err error) {
 		return nil, "", fmt.Errorf("dataset %q has no path; hint: write folder:PATH", name)
 	}
 	if explicit || strings.ContainsAny(name, `/\`) || name == "." || name == ".." {
-		if under := filepath.Join(dir, folder); dir != "" && !filepath.IsAbs(folder) && (isDir(under) || !isDir(folder)) {
+		if under := filepath.Join(dir, folder); dir != "" && !filepath.IsAbs(folder) && (fileio.IsDir(under) || !fileio.IsDir(folder)) {
 			folder = under
 		}
 		return nil, folder, nil
 	}
 	hint := ""
-	if dir != "" && isDir(filepath.Join(dir, name)) {
+	if dir != "" && fileio.IsDir(filepath.Join(dir, name)) {
 		hint = fmt.Sprintf("for the directory, write %q; ", folderPrefix+name)
 	} else if near := nearest(name, Names()); near != "" {
 		hint = fmt.Sprintf("did you mean %q? ", near)

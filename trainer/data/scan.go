@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
+
+	"swath/internal/fileio"
 )
 
 const (
@@ -132,7 +134,7 @@ func splitsOf(root string) (s splits, err error) {
 	}
 	var names []string
 	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), ".") && isDir(filepath.Join(root, e.Name())) {
+		if !strings.HasPrefix(e.Name(), ".") && fileio.IsDir(filepath.Join(root, e.Name())) {
 			names = append(names, e.Name())
 		}
 	}
@@ -239,7 +241,7 @@ func (l *lister) classes(dir string) (*classFolders, error) {
 	c := &classFolders{dir: dir}
 	for _, e := range entries { // sorted by name
 		class := e.Name()
-		if !isDir(filepath.Join(dir, class)) || strings.HasPrefix(class, ".") {
+		if !fileio.IsDir(filepath.Join(dir, class)) || strings.HasPrefix(class, ".") {
 			continue
 		}
 		paths, err := l.images(filepath.Join(dir, class), nil)
@@ -329,11 +331,6 @@ func (c *classFolders) relabel(train *classFolders) (fileList, error) {
 		out.labels[i] = labels[l]
 	}
 	return out, nil
-}
-
-func isDir(p string) bool {
-	info, err := os.Stat(p)
-	return err == nil && info.IsDir()
 }
 
 // formats lists the extensions of the images that can be read, for messages. readable has these extensions and some

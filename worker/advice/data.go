@@ -30,7 +30,7 @@ func (t *Trial) aboutData() string {
 		return ""
 	}
 	isData := slices.ContainsFunc(t.Task.Data, func(d sweeps.Data) bool { return fileio.Contains(filepath.FromSlash(d.Path), file) })
-	isAbsent := !exists(filepath.Join(t.Copy, file)) && !exists(t.Task.WorkDir) // otherwise the snapshot links to all of the user's files
+	isAbsent := !fileio.Exists(filepath.Join(t.Copy, file)) && !fileio.Exists(t.Task.WorkDir) // otherwise the snapshot links to all of the user's files
 	switch {
 	case isData && denied().MatchString(t.Outcome.Message):
 		return fmt.Sprintf("the script cannot write %s, because a worker's copy of `data` is read-only; hint: write to another path, or list the file under `outputs`", file)
@@ -59,7 +59,7 @@ func (t *Trial) failedFile() string {
 
 // absentPart returns the topmost part of a path that the working directory lacks.
 func (t *Trial) absentPart(file string) string {
-	for dir := filepath.Dir(file); dir != file && dir != "." && !exists(filepath.Join(t.Copy, dir)); dir = filepath.Dir(dir) {
+	for dir := filepath.Dir(file); dir != file && dir != "." && !fileio.Exists(filepath.Join(t.Copy, dir)); dir = filepath.Dir(dir) {
 		file = dir
 	}
 	return file

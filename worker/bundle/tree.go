@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"swath/internal/chunk"
+	"swath/internal/fileio"
 )
 
 // Archive is the name of the file that PackTree writes.
@@ -112,7 +113,7 @@ func UnpackTree(r io.Reader, dir string) error {
 		}
 		name := filepath.FromSlash(h.Name)
 		if path.IsAbs(h.Linkname) || filepath.IsAbs(h.Linkname) {
-			if !exists(h.Linkname) {
+			if !fileio.Exists(h.Linkname) {
 				return nil
 			}
 		} else if !filepath.IsLocal(filepath.Join(filepath.Dir(name), filepath.FromSlash(h.Linkname))) || strings.ContainsRune(h.Linkname, 0) {
@@ -120,9 +121,4 @@ func UnpackTree(r io.Reader, dir string) error {
 		}
 		return errors.Join(root.MkdirAll(filepath.Dir(name), 0o755), root.Symlink(filepath.FromSlash(h.Linkname), name))
 	})
-}
-
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/sweeps/command"
 )
 
@@ -110,7 +111,7 @@ func packageRoots(name string) (roots []string) {
 			}
 		}
 	}
-	return slices.DeleteFunc(roots, func(root string) bool { return !isDir(root) })
+	return slices.DeleteFunc(roots, func(root string) bool { return !fileio.IsDir(root) })
 }
 
 // packageFolders returns the directories in which the Python that runs programs finds installed packages.

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/sweeps/command"
 )
@@ -35,7 +36,7 @@ func groupFiles(dir, groups string, values []any) (files []string) {
 	for _, group := range entries {
 		for _, v := range values {
 			if choice, _ := v.(string); choice != "" && group.IsDir() {
-				if file := path.Join(groups, group.Name(), choice+".yaml"); isFile(abs(file)) {
+				if file := path.Join(groups, group.Name(), choice+".yaml"); fileio.IsFile(abs(file)) {
 					files = append(files, file)
 				}
 			}
@@ -60,6 +61,6 @@ func Reader(dir string) func(file string) ([]byte, error) {
 
 // NoHydraKeys is [command.Program.NoHydraKeys] for a trial of a program in a directory.
 func NoHydraKeys(dir string, task *sweeps.Task, program *command.Program, params sweeps.Params) []string {
-	isThere := func(name string) bool { return exists((&Program{dir: dir}).abs(name)) }
+	isThere := func(name string) bool { return fileio.Exists((&Program{dir: dir}).abs(name)) }
 	return program.NoHydraKeys(Script(task), task.Inputs, params, isThere, Reader(dir))
 }

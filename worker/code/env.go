@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"swath/internal/environ"
+	"swath/internal/fileio"
 )
 
 // binDir returns the directory of a virtual environment's programs.
@@ -21,7 +22,7 @@ func binDir(dir string) string {
 // HasPython reports whether a directory is a usable environment of Python or Conda.
 func HasPython(dir string) bool {
 	python := filepath.Join(binDir(dir), "python")
-	return dir != "" && (isFile(python) || isFile(python+".exe"))
+	return dir != "" && (fileio.IsFile(python) || fileio.IsFile(python+".exe"))
 }
 
 // Activate returns the changes to env that activate the environment in a directory.
@@ -30,7 +31,7 @@ func Activate(env []string, dir string) []string {
 		env = append([]string{"PATH=" + os.Getenv("PATH")}, env...)
 	}
 	path := environ.Prepend(env, "PATH", binDir(dir))
-	if isDir(filepath.Join(dir, "conda-meta")) {
+	if fileio.IsDir(filepath.Join(dir, "conda-meta")) {
 		return []string{path, "CONDA_PREFIX=" + dir, "CONDA_DEFAULT_ENV=" + filepath.Base(dir), "VIRTUAL_ENV"}
 	}
 	return []string{path, "VIRTUAL_ENV=" + dir}
@@ -50,7 +51,7 @@ func IsCondaBase(env []string, dir string) bool {
 	if name := environ.Get(env, "CONDA_DEFAULT_ENV"); name != "" && dir == environ.Get(env, "CONDA_PREFIX") {
 		return name == "base"
 	}
-	return isDir(filepath.Join(dir, "condabin"))
+	return fileio.IsDir(filepath.Join(dir, "condabin"))
 }
 
 // InHome returns a path relative to the user's home directory, with slashes; empty if it is elsewhere.
@@ -84,7 +85,7 @@ func Python(env []string, preferred ...string) string {
 			name += ".exe"
 		}
 		for _, dir := range dirs {
-			if file := filepath.Join(dir, name); filepath.IsAbs(dir) && isFile(file) {
+			if file := filepath.Join(dir, name); filepath.IsAbs(dir) && fileio.IsFile(file) {
 				return file
 			}
 		}

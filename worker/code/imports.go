@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/sweeps/command"
 )
@@ -62,7 +63,7 @@ func quotedScripts(source []byte, dirs, roots []string) (paths []string) {
 				continue
 			}
 			for _, dir := range dirs {
-				if path := filepath.Join(dir, name); isFile(path) {
+				if path := filepath.Join(dir, name); fileio.IsFile(path) {
 					paths = append(paths, path)
 				}
 			}
@@ -85,7 +86,7 @@ func modules(roots []string, name string) (paths []string) {
 		for part := range strings.SplitSeq(name, ".") {
 			at = filepath.Join(at, part)
 			for _, path := range []string{filepath.Join(at, "__init__.py"), at + ".py"} {
-				if isFile(path) {
+				if fileio.IsFile(path) {
 					paths = append(paths, path)
 					break
 				}

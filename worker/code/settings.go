@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/internal/memo"
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -45,7 +46,7 @@ func Named(dir string, values []any, submitted string) (version string) {
 	for _, v := range values {
 		name, _ := v.(string)
 		key := " " + strings.Join(strings.Fields(name), "_") + ":"
-		if submitted != "" && !strings.Contains(" "+submitted, key) || !isFile((&Program{dir: dir}).abs(name)) {
+		if submitted != "" && !strings.Contains(" "+submitted, key) || !fileio.IsFile((&Program{dir: dir}).abs(name)) {
 			continue
 		}
 		p := namedFiles.Of([2]string{dir, name}, func() *Program { return Open(dir, []string{name}) })

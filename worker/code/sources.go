@@ -67,7 +67,7 @@ func (p *Project) fromWork(name string) string {
 func (p *Project) listRepository() bool {
 	t := Tree{Root: RepositoryOf(p.root)}
 	in, err := filepath.Rel(t.Root, p.root)
-	if err != nil || !exists(filepath.Join(t.Root, ".git")) {
+	if err != nil || !fileio.Exists(filepath.Join(t.Root, ".git")) {
 		return false
 	}
 	tracked, others, err := gitFiles(t.Root)
@@ -134,7 +134,7 @@ func (p *Project) isOutput(name string) bool {
 	if dir == "" || strings.HasPrefix(dir, "conf") {
 		return outputFile().MatchString(name) && !strings.Contains(name, "conf")
 	}
-	return isConfig(name) || !isFile(p.abs(path.Join(p.dir, dir, "__init__.py")))
+	return isConfig(name) || !fileio.IsFile(p.abs(path.Join(p.dir, dir, "__init__.py")))
 }
 
 // MayBeSecret reports whether a file is hidden, ignored by git, closed to the accounts that may read the rest of the project, or a link out of
@@ -184,7 +184,7 @@ func isClosed(path string) bool {
 
 // MayShow judges a file that a released version stored without asking whether it is secret. If the file is gone, its name decides.
 func (p *Project) MayShow(file string) bool {
-	if isFile(p.abs(path.Join(p.dir, file))) {
+	if fileio.IsFile(p.abs(path.Join(p.dir, file))) {
 		return !p.MayBeSecret(file)
 	}
 	_, isIgnored := git(p.abs(p.dir), "check-ignore", "--", file)

@@ -35,7 +35,7 @@ func (p *Program) Record(of Recording) sweeps.SourceText {
 	r.Inode, _ = fileio.Inode(p.dir) // without it, no directory counts as the submitter's
 	programs := []*Program{p}
 	for _, v := range of.Values {
-		if name, _ := v.(string); name != "" && isFile(p.abs(name)) {
+		if name, _ := v.(string); name != "" && fileio.IsFile(p.abs(name)) {
 			programs = append(programs, Open(p.dir, []string{name}))
 		}
 	}

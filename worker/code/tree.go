@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"swath/internal/bytesize"
+	"swath/internal/fileio"
 )
 
 // Tree is the part of a program's directory that is copied for machines without the directory.
@@ -261,21 +262,16 @@ func isPrivate(name string) bool {
 
 // isEnvironment reports whether a directory is a virtual environment, or a home of swath.
 func isEnvironment(dir string) bool {
-	return isFile(filepath.Join(dir, "pyvenv.cfg")) || isDir(filepath.Join(dir, "conda-meta")) || isHome(dir)
+	return fileio.IsFile(filepath.Join(dir, "pyvenv.cfg")) || fileio.IsDir(filepath.Join(dir, "conda-meta")) || isHome(dir)
 }
 
 // isHome reports whether a directory is the swath home of a coordinator or a worker.
 func isHome(dir string) bool {
-	return isFile(filepath.Join(dir, "state.db")) || isDir(filepath.Join(dir, "worker", "0", "attempts"))
+	return fileio.IsFile(filepath.Join(dir, "state.db")) || fileio.IsDir(filepath.Join(dir, "worker", "0", "attempts"))
 }
 
 // OwnedBySwath reports whether swath manages the files of a directory inside a project. That is a swath home or, if the
 // project directory is itself the home, one of the subdirectories that hold the files of trials.
 func OwnedBySwath(dir string) bool {
 	return isHome(dir) || slices.Contains([]string{"worker", "artifacts", "checkpoints", "logs", "code"}, filepath.Base(dir)) && isHome(filepath.Dir(dir))
-}
-
-func isDir(path string) bool {
-	st, err := os.Stat(path)
-	return err == nil && st.IsDir()
 }

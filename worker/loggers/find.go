@@ -64,11 +64,6 @@ func changed(dir string, since time.Time) bool {
 	return err == nil && st.ModTime().After(since.Add(-tick))
 }
 
-func isDir(path string) bool {
-	st, err := os.Stat(path)
-	return err == nil && st.IsDir()
-}
-
 // openFiles returns the event files and run files that a process has open. It returns none where the system does not tell.
 func openFiles(pid int) (found []string) {
 	dir := filepath.Join("/proc", strconv.Itoa(pid), "fd")

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/worker/exec"
 )
 
@@ -201,7 +202,7 @@ func (w *Watcher) End(of Trial, untouched bool) (reported bool, doubt string) {
 	w.prepare()
 	t := w.trials[of.Key]
 	w.mu.Unlock()
-	if time.Since(of.Began) < young && (untouched || !changed(exec.ArtifactDir(of.Dir), of.Began) && !isDir(runsFolder(of.Dir))) {
+	if time.Since(of.Began) < young && (untouched || !changed(exec.ArtifactDir(of.Dir), of.Began) && !fileio.IsDir(runsFolder(of.Dir))) {
 		w.forget(of.Key)
 		return false, ""
 	}

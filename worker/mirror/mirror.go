@@ -153,7 +153,7 @@ func (m Mirror) copies(name string, e fs.DirEntry) bool {
 // planEntry returns the steps for an entry of the project. exists says that To has one of that name, with a mode.
 func (m Mirror) planEntry(name string, e fs.DirEntry, mode fs.FileMode, exists bool, budget *int) []step {
 	isNeeded := func() bool { return mode.IsDir() || holds(m.Needs, name) }
-	isDirectory := e.IsDir() || e.Type()&fs.ModeSymlink != 0 && isNeeded() && isDir(m.from(name))
+	isDirectory := e.IsDir() || e.Type()&fs.ModeSymlink != 0 && isNeeded() && fileio.IsDir(m.from(name))
 	switch {
 	case e.Name() == "__pycache__":
 	case exists && !mode.IsDir():
@@ -214,9 +214,4 @@ func (m Mirror) partial(dir string) []step {
 		return nil
 	}
 	return []step{{notePartial, path.Dir(dir)}}
-}
-
-func isDir(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
 }

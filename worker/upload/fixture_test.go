@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/worker/exec"
@@ -181,7 +182,7 @@ func (f *fixture) end(at *Attempt, class sweeps.Class) {
 	}
 	at.Forget()
 	f.must(at.Release())
-	if isDir(at.CheckpointDir) {
+	if fileio.IsDir(at.CheckpointDir) {
 		f.Error("the checkpoint directory is not free for the next attempt")
 	}
 }

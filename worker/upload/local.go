@@ -88,7 +88,7 @@ func (u *Uploader) load() error {
 			path := filepath.Join(parent, e.Name())
 			dir := strings.TrimSuffix(path, filepath.Ext(path))
 			// Records without their directory, and temporary files of an interrupted write, are of no use.
-			if !e.IsDir() && (!isDir(dir) && attemptName.MatchString(filepath.Base(dir)) || filepath.Ext(path) == ".tmp") {
+			if !e.IsDir() && (!fileio.IsDir(dir) && attemptName.MatchString(filepath.Base(dir)) || filepath.Ext(path) == ".tmp") {
 				_ = os.Remove(path) // the next agent tries again
 			}
 		}
@@ -201,7 +201,7 @@ func dirName(ref sweeps.AttemptRef) string {
 // keepUnsent moves a checkpoint directory to unsent/. last is the attempt's snapshot, whose packed copy moves too; it may be nil.
 func (u *Uploader) keepUnsent(d *localDir, from string, last *snapshot) error {
 	d.path = filepath.Join(u.unsentDir(), dirName(d.Ref))
-	if isDir(d.path) { // a coordinator that was restored from a backup repeats attempts
+	if fileio.IsDir(d.path) { // a coordinator that was restored from a backup repeats attempts
 		if err := u.moveAside(d.path); err != nil {
 			return err
 		}
@@ -241,7 +241,7 @@ func (u *Uploader) moveAside(path string) error {
 // attempt's directory; if its number is not known, it ends in "-0".
 func (u *Uploader) Salvage(dir, name string) error {
 	ref, ok := ParseAttemptName(name)
-	if os.Remove(dir) == nil || !isDir(dir) {
+	if os.Remove(dir) == nil || !fileio.IsDir(dir) {
 		return nil
 	}
 	if !ok {

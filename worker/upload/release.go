@@ -25,7 +25,7 @@ func (at *Attempt) Release() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	defer at.close()
-	if dir == "" || os.Remove(dir) == nil || !isDir(dir) {
+	if dir == "" || os.Remove(dir) == nil || !fileio.IsDir(dir) {
 		return nil
 	}
 	if at.applyResend(); at.mayHaveSaved() {
@@ -159,9 +159,4 @@ func (at *Attempt) reportUnsent(ctx context.Context, d *localDir) {
 			fmt.Sprintf("has no resume point, because its files were not known to be a complete checkpoint; they remain in %s", u.row(d).Location()),
 			"name each checkpoint in the report file; see the guide \"Resume after a crash\"")
 	}
-}
-
-func isDir(path string) bool {
-	st, err := os.Stat(path)
-	return err == nil && st.IsDir()
 }

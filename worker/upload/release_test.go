@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/worker/exec"
@@ -192,7 +193,7 @@ func TestCacheKeepsOneDirectoryOfEachRecentTrial(t *testing.T) {
 // A worker runs any number of attempts, so none may leave a file descriptor behind.
 func TestReleaseClosesTheReport(t *testing.T) {
 	const descriptors = "/proc/self/fd"
-	if !isDir(descriptors) {
+	if !fileio.IsDir(descriptors) {
 		t.Skip("this system does not list the open files of a process")
 	}
 	f := newFixture(t)

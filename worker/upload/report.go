@@ -103,7 +103,7 @@ func (u *Uploader) report(ctx context.Context) ([]*localDir, sweeps.FileOrders, 
 	stale := u.unprotected()
 	u.mu.Lock()
 	r := sweeps.FileReport{Worker: u.Worker, Since: u.ordersSince}
-	u.unsent = slices.DeleteFunc(u.unsent, func(d *localDir) bool { return !isDir(d.path) }) // a user may have moved or deleted it
+	u.unsent = slices.DeleteFunc(u.unsent, func(d *localDir) bool { return !fileio.IsDir(d.path) }) // a user may have moved or deleted it
 	dirs := slices.Clone(u.unsent)
 	for _, d := range dirs {
 		if d.unsaved {

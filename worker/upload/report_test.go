@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -33,8 +34,8 @@ func TestUnsentDirectoryFollowsTheCoordinatorsOrder(t *testing.T) {
 			f.fakeCoordinator = c.coordinator
 			f.startAgent("a")
 			again := f.up.reconcile(t.Context(), true)
-			if isDir(dir) != c.stays || (len(f.checkpoints) > 0) != c.uploaded || f.up.HoldsOnlyCopy(t.Context()) != c.awaits || again != c.again {
-				t.Errorf("stays %v, uploaded %d, awaits %v, again %v", isDir(dir), len(f.checkpoints), f.up.HoldsOnlyCopy(t.Context()), again)
+			if fileio.IsDir(dir) != c.stays || (len(f.checkpoints) > 0) != c.uploaded || f.up.HoldsOnlyCopy(t.Context()) != c.awaits || again != c.again {
+				t.Errorf("stays %v, uploaded %d, awaits %v, again %v", fileio.IsDir(dir), len(f.checkpoints), f.up.HoldsOnlyCopy(t.Context()), again)
 			}
 			if c.uploaded {
 				f.wantFile(f.download().CheckpointDir, "model", "weights 3")
@@ -56,8 +57,8 @@ func TestFinishStartsNoUpload(t *testing.T) {
 	}
 	dir := f.leaveUnsent(1, 3)
 	f.order = sweeps.DispositionUpload
-	if f.up.Finish(t.Context()); len(f.checkpoints) != 0 || !isDir(dir) || !f.up.HoldsOnlyCopy(t.Context()) {
-		t.Errorf("%d uploads, directory kept: %v", len(f.checkpoints), isDir(dir))
+	if f.up.Finish(t.Context()); len(f.checkpoints) != 0 || !fileio.IsDir(dir) || !f.up.HoldsOnlyCopy(t.Context()) {
+		t.Errorf("%d uploads, directory kept: %v", len(f.checkpoints), fileio.IsDir(dir))
 	}
 }
 

@@ -66,7 +66,7 @@ func (at *Attempt) restore(ctx context.Context, start wire.Start) error {
 		if !isOutdated(err) && !errors.Is(err, bundle.ErrCorrupt) || ctx.Err() != nil {
 			return err
 		}
-		if !isDir(d.path) { // it was just uploaded or superseded, so the coordinator has a newer checkpoint than Start names
+		if !fileio.IsDir(d.path) { // it was just uploaded or superseded, so the coordinator has a newer checkpoint than Start names
 			return fmt.Errorf("%s was removed meanwhile", d.path)
 		}
 		u.distrust(d.path)
@@ -109,7 +109,7 @@ func (at *Attempt) newestUnsent(start wire.Start) (newest *localDir) {
 	for _, d := range slices.Concat(at.up.unsent, others) {
 		allowed := d.Ref.TrialKey == at.Ref.TrialKey && d.Trial == at.TrialID && d.Ref.Attempt >= start.LocalSince && d.Ref.Attempt < at.Ref.Attempt
 		older := start.From != nil && start.From.Attempt == d.Ref.Attempt && start.From.Step > d.Step
-		if allowed && !older && d.Complete && isDir(d.path) && (newest == nil || d.Ref.Attempt > newest.Ref.Attempt) {
+		if allowed && !older && d.Complete && fileio.IsDir(d.path) && (newest == nil || d.Ref.Attempt > newest.Ref.Attempt) {
 			newest = d
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"swath/internal/fileio"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/worker/exec"
@@ -41,7 +42,7 @@ func TestRestoreChoosesTheNewestAllowedCheckpoint(t *testing.T) {
 			c.change(f, at, &start)
 			f.must(at.Restore(t.Context(), start))
 			f.wantFile(at.CheckpointDir, "model", c.want)
-			if !isDir(newest) {
+			if !fileio.IsDir(newest) {
 				t.Error("the restore consumed the only copy")
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"swath/internal/fileio"
 	"swath/internal/sharedstore"
 	"swath/sweeps"
 )
@@ -101,7 +102,7 @@ func TestCheckpointsAreUploadedWhileTheSharedDirectoryIsUnmounted(t *testing.T) 
 	f.save(at, 2, 0.4)
 	f.uploadDue(at)
 	f.must(f.up.collectShared(f.Context()))
-	if f.lastCheckpoint().Step != 2 || !c.report.Unmarked || isDir(root) {
+	if f.lastCheckpoint().Step != 2 || !c.report.Unmarked || fileio.IsDir(root) {
 		t.Fatalf("uploaded %v, reported %+v", f.checkpoints, c.report)
 	}
 	f.must(os.Rename(away, root))

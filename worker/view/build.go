@@ -59,7 +59,7 @@ func isData(file string) bool {
 }
 
 func (v *View) copySource(name string) error {
-	info, err := copyFile(v.inProject(name), v.inView(name))
+	info, err := copyAndStat(v.inProject(name), v.inView(name))
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist) { // the script gets these errors, too
 		return fileio.Symlink(v.inProject(name), v.inView(name))
 	}

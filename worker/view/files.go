@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
 
 	"swath/internal/fileio"
 )
@@ -22,7 +21,7 @@ func (v *View) duplicate(from, to string, info fs.FileInfo, share bool) error {
 	if share && os.Link(from, to) == nil {
 		return nil
 	}
-	_, err := copyFile(from, to)
+	_, err := copyAndStat(from, to)
 	v.copies = v.copies || share && err == nil
 	return err
 }
@@ -42,24 +41,10 @@ func linkTarget(link string) string {
 	return target
 }
 
-// copyFile copies a file with its permissions and its time to a new path, and describes the copy.
-func copyFile(from, to string) (fs.FileInfo, error) {
-	in, err := os.Open(from)
-	if err != nil {
+// copyAndStat copies a file with its permissions and its time to a new path, and describes the copy.
+func copyAndStat(from, to string) (fs.FileInfo, error) {
+	if err := fileio.CopyFile(from, to, false); err != nil {
 		return nil, err
-	}
-	defer func() { _ = in.Close() }() // opened for reading
-	info, err := in.Stat()
-	if err != nil {
-		return nil, err
-	}
-	out, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, info.Mode().Perm())
-	if err != nil {
-		return nil, err
-	}
-	_, err = io.Copy(out, in)
-	if err := errors.Join(err, out.Close(), os.Chtimes(to, time.Time{}, info.ModTime())); err != nil {
-		return nil, errors.Join(err, os.Remove(to))
 	}
 	return os.Lstat(to)
 }
@@ -132,9 +117,4 @@ func resolve(path string) (string, error) {
 func nameIn(dir, path string) string {
 	name, _ := filepath.Rel(dir, path) // it fails only for another volume, where no name matches anything
 	return filepath.ToSlash(name)
-}
-
-func isDir(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
 }

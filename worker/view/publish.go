@@ -32,7 +32,7 @@ func (v *View) publish(dir, refuge string) error {
 
 // publishOrKeep gives the project a file or directory, or else puts it into the refuge.
 func (v *View) publishOrKeep(name string, isDirectory bool, refuge string) error {
-	merges := func() bool { return isDirectory && isDir(v.inProject(name)) }
+	merges := func() bool { return isDirectory && fileio.IsDir(v.inProject(name)) }
 	if !merges() && v.publishEntry(name, v.inProject(name)) == nil {
 		return nil
 	}
@@ -68,7 +68,7 @@ func (v *View) publishEntry(name, to string) error {
 	}
 	err = renameNew(staged, to)
 	switch {
-	case !errors.Is(err, fs.ErrExist), isDir(staged) && isDir(to):
+	case !errors.Is(err, fs.ErrExist), fileio.IsDir(staged) && fileio.IsDir(to):
 		return err
 	case sameContent(staged, to):
 		return nil

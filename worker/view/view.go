@@ -190,7 +190,7 @@ func (v *View) Source(text string) string {
 func (v *View) SearchPath(list string) string {
 	dirs := filepath.SplitList(list)
 	for i, dir := range dirs {
-		if name, in := v.nameOf(dir); filepath.IsAbs(dir) && in && isDir(v.inView(name)) {
+		if name, in := v.nameOf(dir); filepath.IsAbs(dir) && in && fileio.IsDir(v.inView(name)) {
 			dirs[i] = v.inView(name)
 		}
 	}

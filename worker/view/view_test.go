@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -132,7 +133,7 @@ func TestTheCheckpointDirectoryFollowsTheOutputs(t *testing.T) {
 	f.run(v, `rm -r checkpoints/1; echo 2 >tmp; mv tmp model_a.pt; echo 2 >model_b.pt`)
 	must(t, v.Sync())
 	f.want(v.Store, map[string]string{"model_a.pt": "own", "model_a.pt.2": "2", "model_b.pt": "2"})
-	if isDir(filepath.Join(v.Store, "checkpoints")) || !v.IsStored(filepath.Join(v.Store, "model_b.pt")) || v.IsStored(filepath.Join(v.Store, "model_a.pt")) {
+	if fileio.IsDir(filepath.Join(v.Store, "checkpoints")) || !v.IsStored(filepath.Join(v.Store, "model_b.pt")) || v.IsStored(filepath.Join(v.Store, "model_a.pt")) {
 		t.Errorf("the stored outputs are %v", v.Stored)
 	}
 }
