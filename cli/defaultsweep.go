@@ -89,7 +89,9 @@ func (a *invocation) findLatest(ctx context.Context, origin string, matches swee
 	if err != nil {
 		return "", err
 	}
-	last, login, place := lastOf(all, matches, ""), a.Config.Login(), ""
+	last := lastOf(all, matches, "")
+	login := a.Config.Login()
+	place := ""
 	atLogin := login != "" && cl.Addr == login
 	if !atLogin {
 		var lab *home.Client
@@ -113,7 +115,9 @@ func (a *invocation) findLatest(ctx context.Context, origin string, matches swee
 				atLogin, place = true, ", at the coordinator "+login // it was restored there, so the home has an old copy
 			}
 			if sw := lastOf(there, matches, lab.User()); sw != nil && (last == nil || sw.Created.After(last.Created)) {
-				last, atLogin, place = sw, true, ", at the coordinator "+login
+				last = sw
+				atLogin = true
+				place = ", at the coordinator " + login
 			}
 			all = append(all, there...)
 		}

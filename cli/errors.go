@@ -38,7 +38,8 @@ func errorKind(err error) (kind string, parameters []string) {
 		return e.Kind, nil
 	}
 	for _, e := range fileErrors(err) {
-		if kind = cmp.Or(kind, e.Kind); e.Kind == kind && e.Parameter != "" {
+		kind = cmp.Or(kind, e.Kind)
+		if e.Kind == kind && e.Parameter != "" {
 			parameters = append(parameters, e.Parameter)
 		}
 	}

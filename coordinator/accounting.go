@@ -34,7 +34,9 @@ func (c *Coordinator) People(ctx context.Context, span string) ([]sweeps.PersonU
 			using[d.By] = &sweeps.PersonUsage{}
 		}
 		u := using[d.By]
-		u.Trials, u.Slots, u.GPUs = u.Trials+d.Trials, u.Slots+d.Slots, u.GPUs+d.GPUs
+		u.Trials = u.Trials + d.Trials
+		u.Slots = u.Slots + d.Slots
+		u.GPUs = u.GPUs + d.GPUs
 	}
 	var list []sweeps.PersonUsage
 	for _, by := range slices.Sorted(maps.Keys(using)) {

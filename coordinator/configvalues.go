@@ -84,7 +84,9 @@ func (c *Coordinator) DifferentConfigKeys(list []*sweeps.Sweep) (numbers, texts 
 	if slices.ContainsFunc(list, func(sw *sweeps.Sweep) bool { return sw.Dispatched > mostWithUnlisted }) {
 		return nil, nil, nil
 	}
-	first, differs, hasText := map[string]any{}, map[string]bool{}, map[string]bool{}
+	first := map[string]any{}
+	differs := map[string]bool{}
+	hasText := map[string]bool{}
 	for _, sw := range list {
 		file, failed := c.currentSpec(sw.ID)
 		r := configReader{c, file, map[string]*storedProject{}}

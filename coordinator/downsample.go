@@ -21,7 +21,10 @@ func Downsample(points iter.Seq[sweeps.Point], most int) []sweeps.Point {
 			curves[p.Metric] = c
 		}
 		c.back = c.back || p.Step < c.last
-		c.low, c.high, c.last, c.points = min(c.low, p.Step), max(c.high, p.Step), p.Step, c.points+1
+		c.low = min(c.low, p.Step)
+		c.high = max(c.high, p.Step)
+		c.last = p.Step
+		c.points = c.points + 1
 	}
 	var out []sweeps.Point
 	var kept part

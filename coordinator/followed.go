@@ -86,7 +86,8 @@ func repair(sw *sweeps.Sweep, affected []*sweeps.Trial, all, byParameters bool) 
 	const most = 20
 	var indices, ended []string
 	for _, t := range affected[:min(len(affected), most)] {
-		if indices = append(indices, fmt.Sprint(t.Index)); t.State.Terminal() {
+		indices = append(indices, fmt.Sprint(t.Index))
+		if t.State.Terminal() {
 			ended = append(ended, sweeps.Quoted(fmt.Sprintf("%s/%d", sw.Name, t.Index)))
 		}
 	}

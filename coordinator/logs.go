@@ -48,7 +48,8 @@ func (c *Coordinator) ShortenLogs(ctx context.Context) error {
 			return err
 		}
 		n, err := c.logs.Shorten(sw.ID, func(index int64) bool { return spared[index] || ctx.Err() != nil })
-		if freed += n; err != nil {
+		freed += n
+		if err != nil {
 			return err
 		}
 	}

@@ -174,10 +174,13 @@ func (e *earlyStopper) judge(trial int64, points []sweeps.Point) string {
 			continue
 		}
 		if p.Anew && curve.values > 0 { // a better source of the metric was found: values read before do not count
-			stop, curve.values, curve.judged = "", 0, 0
+			stop = ""
+			curve.values = 0
+			curve.judged = 0
 		}
 		p.Value = goal.Cost(p.Value)
-		if curve.values++; curve.values <= curve.judged || stop != "" || curve.decided.Stop != "" {
+		curve.values++
+		if curve.values <= curve.judged || stop != "" || curve.decided.Stop != "" {
 			e.pruner.Restore(trial, p)
 		} else if v := e.pruner.Report(trial, p); v.Stop {
 			stop, values = v.Why(goal), e.pruner.Reported(trial)

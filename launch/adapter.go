@@ -96,7 +96,9 @@ func (a Adapter) run(ctx context.Context, env []string, stdin string, args ...st
 // job returns the variables and the script for the adapter's submit command. Neither has secrets, because schedulers show them to other users.
 func (a Adapter) job(name string, n Need) (env []string, text string) {
 	n = n.withCPUs(a.Slots)
-	limit, stop, worker := a.Time, n.stopTime(a.Grace), slices.Clone(a.Worker)
+	limit := a.Time
+	stop := n.stopTime(a.Grace)
+	worker := slices.Clone(a.Worker)
 	left := max(limit-stop, limit/2)
 	if limit == 0 && n.Time > 0 {
 		limit, left = n.Time+stop, n.Time
@@ -227,7 +229,8 @@ func (a Adapter) Result(_ context.Context, name string) Result {
 		r.Message = fmt.Sprintf("%s does not list it, and it wrote nothing to %s", filepath.Base(a.Program), a.logFile(name))
 		return r
 	}
-	if r.Message = lastError(string(text)); strings.Contains(string(text), "\nerror: ") {
+	r.Message = lastError(string(text))
+	if strings.Contains(string(text), "\nerror: ") {
 		r.Remark = r.Message
 	}
 	return r

@@ -66,7 +66,8 @@ func ParsePod(text []byte) (pod Pod, ignored []string, err error) {
 		if delete(top, "spec"); len(top) > 0 {
 			return pod, nil, fmt.Errorf("unknown field %q\nhint: move it under spec", slices.Min(slices.Collect(maps.Keys(top))))
 		}
-		if pod.Spec, given = spec.(object); !given {
+		pod.Spec, given = spec.(object)
+		if !given {
 			return pod, nil, errors.New("spec must be a mapping")
 		}
 	}

@@ -85,7 +85,9 @@ func (s SSH) run(ctx context.Context, stdin io.Reader, line string) (string, err
 func (s SSH) runWithStderr(ctx context.Context, stdin io.Reader, line string) (stdout, message string, err error) {
 	cmd := s.command(ctx, noForwardings, line)
 	var out, complaints bytes.Buffer
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, &out, &complaints
+	cmd.Stdin = stdin
+	cmd.Stdout = &out
+	cmd.Stderr = &complaints
 	err = cmd.Run()
 	return out.String(), lastError(complaints.String()), sshError(ctx, err, out.String(), complaints.String())
 }

@@ -57,7 +57,11 @@ func (g *grouping) gather(q query, s *Selection, short bool) (whole bool, err er
 	agg := aggregator{grouping: g, byKey: map[string]*groupState{}, short: short}
 	agg.state, _ = fixedField(columns.State)
 	agg.class, _ = fixedField(columns.Class)
-	trials, unfinished, over, stopped, lacking := 0, 0, 0, 0, make([]int, len(g.of))
+	trials := 0
+	unfinished := 0
+	over := 0
+	stopped := 0
+	lacking := make([]int, len(g.of))
 	copies, err := s.findCopies()
 	if err != nil {
 		return false, err

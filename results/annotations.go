@@ -21,7 +21,8 @@ func markField(name string, of func(sweeps.Annotation) string) field {
 		}
 		return textValue(c.value(columns.Key{Name: name}).str)
 	}})
-	if f.words = name == columns.Tags; f.words {
+	f.words = name == columns.Tags
+	if f.words {
 		f.note = "; a filter finds a tag as in \"" + sweeps.Star + "\" in " + name
 	}
 	return f

@@ -28,7 +28,8 @@ func constant(v value) node {
 }
 
 func (c *compiler) compile(n ast.Node) (node, error) {
-	if c.size++; c.size > maxNodes {
+	c.size++
+	if c.size > maxNodes {
 		return node{}, invalidf("filter: the expression is too complicated")
 	}
 	switch n := n.(type) {

@@ -112,7 +112,9 @@ func (c *cells) find(k columns.Key) *openColumn {
 
 // read reads a column of the batch.
 func (c *cells) read(o *openColumn) {
-	o.turn, o.column, o.dict = c.turn, nil, o.dict[:0]
+	o.turn = c.turn
+	o.column = nil
+	o.dict = o.dict[:0]
 	o.hasFloats, o.hasCodes = false, false
 	if c.batch == nil {
 		return

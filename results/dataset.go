@@ -295,7 +295,8 @@ func (d *Dataset) Sample(where string, most int) (rows []Row, of int, err error)
 	if err != nil {
 		return nil, 0, err
 	}
-	if of = len(s.picks); of > most {
+	of = len(s.picks)
+	if of > most {
 		some := rand.New(rand.NewPCG(uint64(of), 0)).Perm(of)[:most] //nolint:gosec // a sample keeps no secret
 		slices.Sort(some)
 		for i, at := range some {

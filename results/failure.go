@@ -48,7 +48,8 @@ func Failures(rows []Row, since time.Time) (list []*Failure) {
 				f = &Failure{First: r, Worker: r.Worker}
 				byKind[kind], list = f, append(list, f)
 			}
-			if f.Trials++; f.Worker != r.Worker {
+			f.Trials++
+			if f.Worker != r.Worker {
 				f.Worker = ""
 			}
 		}

@@ -142,7 +142,8 @@ func (c *compiler) errorAt(loc file.Location, format string, args ...any) error 
 		if i >= loc.From {
 			break
 		}
-		if column++; r == '\n' {
+		column++
+		if r == '\n' {
 			line, column = line+1, 1
 		}
 	}

@@ -88,7 +88,8 @@ func (f *front) add(c Cursor) bool {
 			f.lacking++
 			return false
 		}
-		if costs[i] = v.float(); k.descending {
+		costs[i] = v.float()
+		if k.descending {
 			costs[i] = -costs[i]
 		}
 	}

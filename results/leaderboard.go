@@ -39,7 +39,8 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth 
 	if len(position) > 0 {
 		return fmt.Errorf("the ranking has %d trials that the sweep does not have", len(position))
 	}
-	if s.picks = picks; len(indices) > 0 {
+	s.picks = picks
+	if len(indices) > 0 {
 		empty = "the Pareto front is empty"
 	}
 	total := s.Count()

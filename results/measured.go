@@ -77,7 +77,8 @@ func (g *grid) measured(m markup) (out []tabular.Column) {
 			if mark >= 0 && g.rows[j][mark].float() == 1 {
 				text = fmt.Sprintf(m.bold, text)
 			}
-			if texts[j] = fmt.Sprintf(m.number, text); !g.rows[j][mean].kind.number() {
+			texts[j] = fmt.Sprintf(m.number, text)
+			if !g.rows[j][mean].kind.number() {
 				texts[j] = m.text(nothing)
 			}
 		}
@@ -128,7 +129,8 @@ func uncertain(means, around []float64, digits int) (texts, halves []string) {
 	var known []float64
 	largest := 0.0
 	for i, v := range means {
-		if values[i] = floatValue(v); finite(v) {
+		values[i] = floatValue(v)
+		if finite(v) {
 			largest = max(largest, math.Abs(v))
 		}
 		if around[i] > 0 && finite(around[i]) {
@@ -154,7 +156,8 @@ func uncertain(means, around []float64, digits int) (texts, halves []string) {
 	for i, v := range means {
 		half := ""
 		if around[i] > 0 {
-			if half = fixedFloat(around[i], places); strings.Trim(half, "0.") == "" {
+			half = fixedFloat(around[i], places)
+			if strings.Trim(half, "0.") == "" {
 				half = "< " + strconv.FormatFloat(math.Pow10(-places), 'f', places, 64)
 			}
 		}

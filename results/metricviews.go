@@ -227,7 +227,8 @@ func (v *pointsView) read(c Cursor) value {
 		if best := steadyField(v.best).get(c); best.kind == missing || math.IsNaN(best.float()) {
 			return value{} // it diverged, and is no result
 		}
-		if step = c.value(columns.Key{Space: bestStepSpace, Name: v.best}).float(); c.reportedOnce(v.metric) {
+		step = c.value(columns.Key{Space: bestStepSpace, Name: v.best}).float()
+		if c.reportedOnce(v.metric) {
 			return c.value(columns.Key{Space: columns.Last, Name: v.metric})
 		}
 		if math.Abs(last.floatOrNaN()-c.value(columns.Key{Space: columns.LastStep, Name: v.best}).floatOrNaN()) == 1 { // others need no more reads
@@ -237,7 +238,8 @@ func (v *pointsView) read(c Cursor) value {
 		reached := false
 		step = math.NaN()
 		v.each(c, v.by, func(p sweeps.Point) {
-			if reached = p.Value >= v.step; p.Value <= v.step {
+			reached = p.Value >= v.step
+			if p.Value <= v.step {
 				step = float64(p.Step)
 			}
 		})

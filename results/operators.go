@@ -175,7 +175,8 @@ func (c *compiler) logical(n *ast.BinaryNode) (node, error) {
 		if v.truth() == decides {
 			return boolValue(decides)
 		}
-		if v = right.eval(r); v.kind == fault {
+		v = right.eval(r)
+		if v.kind == fault {
 			return v
 		}
 		return boolValue(v.truth())
@@ -361,7 +362,9 @@ func (c *compiler) inRange(rng *ast.BinaryNode, left node) (node, error) {
 		return node{}, c.errorAt(rng.Location(), "a range needs two numbers, as in 1..5, not %s and %s", from, to)
 	}
 	return node{kind: boolean, eval: func(r Cursor) value {
-		x, lo, hi := left.eval(r), from.eval(r), to.eval(r)
+		x := left.eval(r)
+		lo := from.eval(r)
+		hi := to.eval(r)
 		if v, ok := absent(x, lo, hi); ok {
 			if v.kind == fault {
 				return v

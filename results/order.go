@@ -87,7 +87,8 @@ func (c Cursor) abandoned() bool {
 func splitNames(s string) []string {
 	var names []string
 	add := func(name string) {
-		if name = strings.TrimSpace(name); name != "" {
+		name = strings.TrimSpace(name)
+		if name != "" {
 			names = append(names, name)
 		}
 	}

@@ -21,7 +21,8 @@ func (s *Selection) warnAboutRetries(q query, groups *grouping) error {
 	}
 	trials, retried := 0, 0
 	err := s.scan(where, nil, func(c Cursor, _ columns.Place) bool {
-		if trials++; c.value(attempts).bits > 1 {
+		trials++
+		if c.value(attempts).bits > 1 {
 			retried++
 		}
 		return true

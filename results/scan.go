@@ -20,7 +20,8 @@ func (s *Selection) scan(where *Filter, top *topK, fn func(c Cursor, p columns.P
 	for i, b := range s.batches {
 		c.move(s.sources[i], b)
 		var judged bool
-		if places, judged = where.narrow(c, places); judged {
+		places, judged = where.narrow(c, places)
+		if judged {
 			places = top.narrow(c, places)
 		}
 		for _, place := range places {
@@ -82,7 +83,9 @@ func comparesNumber(n ast.Node) *span {
 	if !ok {
 		return nil
 	}
-	name, number, op := both.Left, both.Right, both.Operator
+	name := both.Left
+	number := both.Right
+	op := both.Operator
 	if segmentsOf(name) == nil {
 		name, number = number, name
 		op = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<=", "==": "=="}[op]
@@ -95,7 +98,8 @@ func comparesNumber(n ast.Node) *span {
 	case float64:
 		limit = v
 	case int64:
-		if limit = float64(v); math.Abs(limit) >= 1<<53 {
+		limit = float64(v)
+		if math.Abs(limit) >= 1<<53 {
 			return nil
 		}
 	default:
@@ -191,7 +195,8 @@ func (cond *condition) narrow(c *cells, places []uint32) (left []uint32, ok bool
 			if v.kind == fault {
 				return nil, false
 			}
-			if known[code] = unwanted; v.truth() {
+			known[code] = unwanted
+			if v.truth() {
 				known[code] = wanted
 			}
 		}

@@ -149,7 +149,8 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 		key := hash(c, part, keys[spec.Tune])
 		if key != previous || len(tallies) == 0 { // the seeds of a configuration are usually adjacent
 			var known bool
-			if at, known = places[key]; !known {
+			at, known = places[key]
+			if !known {
 				at = int32(len(tallies))
 				places[key], tallies = at, append(tallies, tally{league: league{part: part}})
 			}

@@ -54,7 +54,8 @@ func (t Trials) Batches(fn func(b *columns.Batch, records []*sweeps.Trial) error
 	var failed error
 	err := t(func(x *sweeps.Trial) bool {
 		made.Add(x)
-		if records = append(records, x); len(records) == most {
+		records = append(records, x)
+		if len(records) == most {
 			failed = flush()
 		}
 		return failed == nil

@@ -65,7 +65,8 @@ func (s *Spread) add(v value) {
 	if known {
 		return
 	}
-	if s.many = len(s.distinct) == mostDistinct; !s.many {
+	s.many = len(s.distinct) == mostDistinct
+	if !s.many {
 		s.distinct = slices.Insert(s.distinct, at, v)
 	}
 }

@@ -77,7 +77,9 @@ func Summarise(rows []Row, objective sweeps.Objective, configurations spec.Confi
 	}
 	slices.SortStableFunc(s.Broken, func(a, b Broken) int { return cmp.Or(cmp.Compare(b.Trials, a.Trials), cmp.Compare(a.Limit, b.Limit)) })
 	for i := range rows {
-		r, leader, name := &rows[i], s.Best, objective.Name
+		r := &rows[i]
+		leader := s.Best
+		name := objective.Name
 		if s.Tied != nil {
 			leader = s.Tied
 		}

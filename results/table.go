@@ -176,7 +176,9 @@ func paramNumbers(values []value) []string {
 // roundParams rewrites a numeric column of a parameter whose cells are rounded anyway. They get one format, with three significant
 // digits for the largest number, at least two for the smallest, and more if different numbers would look alike.
 func roundParams(cells []string, values []value) {
-	largest, smallest, isRounded := 0.0, math.Inf(1), false
+	largest := 0.0
+	smallest := math.Inf(1)
+	isRounded := false
 	for i, v := range values {
 		if v.kind.number() && finite(v.float()) && v.float() != 0 {
 			shown, _ := strconv.ParseFloat(cells[i], 64) // it was a number

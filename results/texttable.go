@@ -23,7 +23,8 @@ func (c TextColumn) Plain() tabular.Column {
 	for _, marks := range c.Marks {
 		width = max(width, tabular.Width(marks))
 	}
-	if c.Cells = slices.Clone(c.Cells); width > 0 {
+	c.Cells = slices.Clone(c.Cells)
+	if width > 0 {
 		c.Head += strings.Repeat(" ", width)
 		for i, marks := range c.Marks {
 			c.Cells[i] += tabular.Pad(marks, width, false)
@@ -48,7 +49,8 @@ func WriteTextTable(w io.Writer, format Format, columns []TextColumn, note strin
 				marked[i].Cells = append(marked[i].Cells, m.text(strings.ReplaceAll(cell, " ± ", " +/- ")))
 				continue
 			}
-			if cell = strings.ReplaceAll(cell, " ± ", m.around); c.Bold != nil && c.Bold[row] {
+			cell = strings.ReplaceAll(cell, " ± ", m.around)
+			if c.Bold != nil && c.Bold[row] {
 				cell = fmt.Sprintf(m.bold, cell)
 			}
 			switch cell = fmt.Sprintf(m.number, cell); {

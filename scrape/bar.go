@@ -46,7 +46,8 @@ func barOn(line string) (kind bar, all string) {
 
 // countAtEnd returns the count of a bar that prints it after its values: [==>...] Loss: 0.3 3/8
 func countAtEnd(line string) (done, all string, is bool) {
-	if line = strings.TrimSpace(line); !strings.HasPrefix(line, "[=") && !strings.HasPrefix(line, "[>") {
+	line = strings.TrimSpace(line)
+	if !strings.HasPrefix(line, "[=") && !strings.HasPrefix(line, "[>") {
 		return "", "", false
 	}
 	done, all, _ = strings.Cut(line[strings.LastIndexByte(line, ' ')+1:], "/")
@@ -197,12 +198,14 @@ var logPrefix = regexp.MustCompile(`\b(?:DEBUG|INFO|WARNING)\b|\d\d:\d\d:\d\d`)
 func messageAfterBar(line []byte) int {
 	at := bytes.Index(line, []byte("%|"))
 	if at < 0 {
-		if at = bytes.Index(line, []byte("it [")); at < 1 || !isDigit(line[at-1]) {
+		at = bytes.Index(line, []byte("it ["))
+		if at < 1 || !isDigit(line[at-1]) {
 			return 0
 		}
 	}
 	open := bytes.Index(line[at:], []byte(" ["))
-	if at += open + len(" ["); open < 0 || at+2 >= len(line) || !isDigit(line[at]) || bytes.IndexByte(line[at:min(at+4, len(line))], ':') < 0 {
+	at += open + len(" [")
+	if open < 0 || at+2 >= len(line) || !isDigit(line[at]) || bytes.IndexByte(line[at:min(at+4, len(line))], ':') < 0 {
 		return 0
 	}
 	for depth := 1; depth > 0; at++ {

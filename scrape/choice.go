@@ -201,7 +201,8 @@ func (c *Choice) Restore(metric string, form uint8) {
 // logger had the metric.
 func (c *Choice) Count(earlier protocol.Point) (anew bool) {
 	s := c.source(earlier.Metric)
-	if anew = s.Kind == Logged; anew {
+	anew = s.Kind == Logged
+	if anew {
 		*s = Source{Logger: s.Logger}
 	}
 	s.Shown.add(earlier)
@@ -240,7 +241,8 @@ func (c *Choice) record(points []protocol.Point, s *Source, v *Value) []protocol
 	}
 	before := s.Summary
 	counts, kept := s.admit(v)
-	if s.Entry = kept; !counts {
+	s.Entry = kept
+	if !counts {
 		return points
 	}
 	counts, anew := s.take(v)
@@ -342,7 +344,9 @@ func (s *Source) take(v *Value) (counts, anew bool) {
 		return true, false
 	case isBest && s.isAside(), isBest && v.Label == optimal && s.Kind >= Other: // the result of a solver
 		anew = s.begin(v, v.place())
-		s.Kind, s.Label, s.Best = Whole, "", true
+		s.Kind = Whole
+		s.Label = ""
+		s.Best = true
 		return true, anew
 	case order < 0: // something worse
 		return false, false
@@ -467,7 +471,8 @@ func (s *Source) average(v *Value) {
 		v.Number, v.Unit = inUnit(v.Number, v.Unit, s.Unit), s.Unit
 	}
 	i := slices.IndexFunc(s.Parts, func(p part) bool { return v.Label != "" && p.Label == v.Label })
-	if s.Parts = slices.Clone(s.Parts); i < 0 { // positions share them
+	s.Parts = slices.Clone(s.Parts)
+	if i < 0 { // positions share them
 		i, s.Parts = len(s.Parts), append(s.Parts, part{})
 	}
 	s.Parts[i] = part{v.Label, math.Float64bits(v.Number)}
@@ -475,5 +480,7 @@ func (s *Source) average(v *Value) {
 	for _, p := range s.Parts {
 		sum += math.Float64frombits(p.Bits)
 	}
-	v.Number, v.Step, v.last = sum/float64(len(s.Parts)), Step{}, true
+	v.Number = sum / float64(len(s.Parts))
+	v.Step = Step{}
+	v.last = true
 }

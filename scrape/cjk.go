@@ -41,7 +41,9 @@ func (s *Scanner) spaced(line string) string {
 		r, size := utf8.DecodeRuneInString(line)
 		text, isWord := line[:size], false
 		if name := s.cjkNameAt(line); name != "" {
-			text, size, isWord = name, len(name), true
+			text = name
+			size = len(name)
+			isWord = true
 		} else if isCJK(r) {
 			if mark, is := cjkMarks[r]; is {
 				text = mark
@@ -55,7 +57,9 @@ func (s *Scanner) spaced(line string) string {
 		if first, _ := utf8.DecodeRuneInString(text); inWord(first) && (isCJK(first) != isCJK(last) || isCJK(first) && (isWord || ends)) {
 			gap()
 		}
-		b, line, ends = append(b, text...), line[size:], isWord
+		b = append(b, text...)
+		line = line[size:]
+		ends = isWord
 	}
 	return string(b)
 }

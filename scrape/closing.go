@@ -42,6 +42,9 @@ func (s *Source) reopen(finished bool) bool {
 		s.Summary = nil
 	}
 	s.Values--
-	s.Step, s.Shown, s.Closing, s.Repeats = last.Step, last.Shown, nil, false
+	s.Step = last.Step
+	s.Shown = last.Shown
+	s.Closing = nil
+	s.Repeats = false
 	return true
 }

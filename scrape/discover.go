@@ -59,7 +59,8 @@ func (s *Scanner) discover(line []byte) {
 			if sign == ' ' {
 				name = connecting.ReplaceAllString(connecting.ReplaceAllString(name, ""), "")
 			}
-			if name = s.newName(name); name == "" || inCall(rest) {
+			name = s.newName(name)
+			if name == "" || inCall(rest) {
 				continue
 			}
 			marks := s.state.Marks
@@ -182,7 +183,9 @@ func (s *Scanner) find(name string) {
 		return
 	}
 	if rest := &s.rest.state; len(rest.Names) == 0 { // without a name, it has not followed the epochs
-		rest.Epoch, rest.Fractions, rest.Reached = s.state.Epoch, s.state.Fractions, s.state.Reached
+		rest.Epoch = s.state.Epoch
+		rest.Fractions = s.state.Fractions
+		rest.Reached = s.state.Reached
 	}
 	s.rest.state.Names = append(slices.Clip(s.rest.state.Names), name) // positions share the list
 	s.rest.addName(name)
@@ -207,7 +210,9 @@ func (s *Scanner) withTestNames(found []Value) []Value {
 			continue
 		}
 		v.Kind, v.Form = Whole, min(v.Form, Similar|s.out) // as a rule for that name would read it
-		v.last, v.mean, v.renamed = false, false, true
+		v.last = false
+		v.mean = false
+		v.renamed = true
 		found = append(found, v)
 	}
 	return found

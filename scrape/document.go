@@ -135,7 +135,8 @@ func walk(n *node, f field, visit func(field)) {
 		for i, c := range n.children {
 			texts[i] = c.text
 		}
-		if f.text = "[" + strings.Join(texts, ", ") + "]"; len(f.path) > 0 {
+		f.text = "[" + strings.Join(texts, ", ") + "]"
+		if len(f.path) > 0 {
 			visit(f)
 		}
 	case n.kind == '[':
@@ -206,7 +207,8 @@ func recordsIn(list *node, path []segment) []record {
 				continue
 			}
 			number, ok := protocol.ParseNumber(c.text)
-			if r.is = r.is || ok; ok && labels[at] == "epoch" {
+			r.is = r.is || ok
+			if ok && labels[at] == "epoch" {
 				r.epoch = number
 			}
 			if n, integral := protocol.Integral(number); ok && integral && at < rank {
@@ -264,8 +266,17 @@ type fieldValue struct {
 
 // fromDocument adds the values of a document, which has a step and a phase from what precedes it.
 func (s *Scanner) fromDocument(root *node, step Step, phase Kind, inline bool) {
-	found, saved, phases, parts, bar, batches, whole := slices.Clone(s.found), s.state, s.phases, s.parts, s.bar, s.batches, s.whole
-	s.phases, s.parts, s.bar, s.batches = nil, nil, barNone, ""
+	found := slices.Clone(s.found)
+	saved := s.state
+	phases := s.phases
+	parts := s.parts
+	bar := s.bar
+	batches := s.batches
+	whole := s.whole
+	s.phases = nil
+	s.parts = nil
+	s.bar = barNone
+	s.batches = ""
 	if own := recordsIn(&node{children: []node{*root}}, nil)[0]; own.step.Says != nothing && !inline {
 		step = own.step
 	}
@@ -287,7 +298,13 @@ func (s *Scanner) fromDocument(root *node, step Step, phase Kind, inline bool) {
 		}
 	})
 	saved.Marks, saved.Doubt = s.state.Marks, s.state.Doubt
-	s.found, s.state, s.phases, s.parts, s.bar, s.batches, s.whole = found, saved, phases, parts, bar, batches, whole
+	s.found = found
+	s.state = saved
+	s.phases = phases
+	s.parts = parts
+	s.bar = bar
+	s.batches = batches
+	s.whole = whole
 	for _, metric := range metrics {
 		if all := matches[metric]; len(all) > 1 || !inline || all[0].byPath || all[0].record.is {
 			s.found = append(s.found, choose(all)...)
@@ -305,7 +322,9 @@ func (s *Scanner) fromField(f field, step Step) (values []fieldValue) {
 	if !holdsValue(key) && !slices.ContainsFunc(s.names, func(n name) bool { return n.mayMatch([]byte(key)) }) {
 		return nil
 	}
-	s.found, s.state.Phase, s.state.Titled = s.found[:0], f.phase, nil
+	s.found = s.found[:0]
+	s.state.Phase = f.phase
+	s.state.Titled = nil
 	if isNumber(f.text) || strings.HasPrefix(f.text, "[") {
 		s.byName(line, step)
 	}
@@ -349,7 +368,8 @@ func choose(all []fieldValue) (values []Value) {
 		return cmp.Or(a.order(b.Kind, b.Form), cmp.Compare(a.fit, b.fit))
 	}
 	absent := slices.DeleteFunc(slices.Clone(all), func(v fieldValue) bool { return !v.absent })
-	if all = slices.DeleteFunc(all, func(v fieldValue) bool { return v.absent }); len(all) == 0 {
+	all = slices.DeleteFunc(all, func(v fieldValue) bool { return v.absent })
+	if len(all) == 0 {
 		return nil
 	}
 	top := slices.MaxFunc(all, better)

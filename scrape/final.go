@@ -76,7 +76,8 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 	p.TestsAlways = announced || p.TestsAlways && s.Values > 1 // before its first value, a script describes its data
 	for _, w := range p.Waiting {
 		p.TestsAlways = p.TestsAlways || w.IsTest
-		if points = c.record(points, s, w.value(v.Metric, w.Kind)); len(points) == 0 {
+		points = c.record(points, s, w.value(v.Metric, w.Kind))
+		if len(points) == 0 {
 			continue
 		}
 		late := latePoint{points[len(points)-1], s.place(w.Epoch)}
@@ -104,7 +105,8 @@ func (s *Source) preview(v *Value) (counts, continues bool) {
 		return false, false
 	}
 	source, value := *s, *v
-	if counts, _ = source.admit(&value); counts {
+	counts, _ = source.admit(&value)
+	if counts {
 		counts, _ = source.take(&value)
 	}
 	return counts, source.Values > 0
@@ -127,7 +129,9 @@ func (p *pace) count(v *Value, last float64) (isExtra bool) {
 		p.Current, p.Overflowed = 0, false
 	}
 	p.Current++
-	p.Stage, p.Step, p.Resumed = now, v.Step, false
+	p.Stage = now
+	p.Step = v.Step
+	p.Resumed = false
 	return !p.Overflowed && (p.Most > 0 || now.Epoch > 0) && p.Current > max(p.Most, 1)
 }
 

@@ -48,10 +48,12 @@ const (
 
 func (j *journal) add(f finding) {
 	j.recent = append(j.recent, f)
-	if j.count++; f.Restarted {
+	j.count++
+	if f.Restarted {
 		j.first = j.count
 	}
-	if j.size += valueSize * (1 + len(f.values)); len(f.values) > 0 {
+	j.size += valueSize * (1 + len(f.values))
+	if len(f.values) > 0 {
 		j.size += len(f.values[0].Line)
 	}
 }
@@ -103,7 +105,10 @@ func (j *journal) seal(offset int64, state page) error {
 	}
 	b.pending, b.Page = slices.Concat(header, []byte("\n"), content), page{}
 	b.end = j.last(len(j.blocks)).end + int64(len(b.pending))
-	j.blocks, j.sealed, j.recent, j.size = append(j.blocks, b), j.recent, nil, 0
+	j.blocks = append(j.blocks, b)
+	j.sealed = j.recent
+	j.recent = nil
+	j.size = 0
 
 	f, err := os.OpenFile(j.path, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -142,7 +147,10 @@ func (j *journal) load() (last block, err error) {
 			return last, err
 		}
 		b.end = last.end + int64(len(header)) + b.Bytes
-		j.blocks, j.count, j.first, last = append(j.blocks, b), b.Count, b.First, b
+		j.blocks = append(j.blocks, b)
+		j.count = b.Count
+		j.first = b.First
+		last = b
 	}
 }
 
@@ -185,7 +193,8 @@ func encodeFindings(found []finding) ([]byte, error) {
 		stored[i].Finding = f
 		for k, v := range f.values {
 			s := storedValue{Value: v, Path: v.path, Rivals: v.rivals, Entry: v.entry, Stage: v.stage}
-			if s.SameLine = k > 0 && v.Line == f.values[k-1].Line; s.SameLine {
+			s.SameLine = k > 0 && v.Line == f.values[k-1].Line
+			if s.SameLine {
 				s.Value.Line = ""
 			}
 			for bit, flag := range v.flags() {
@@ -215,7 +224,10 @@ func decodeFindings(r io.Reader) ([]finding, error) {
 		for k, s := range f.Values {
 			v := &values[k]
 			*v = s.Value
-			v.path, v.rivals, v.entry, v.stage = s.Path, s.Rivals, s.Entry, s.Stage
+			v.path = s.Path
+			v.rivals = s.Rivals
+			v.entry = s.Entry
+			v.stage = s.Stage
 			if s.SameLine {
 				v.Line = values[k-1].Line
 			}

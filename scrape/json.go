@@ -91,7 +91,8 @@ func (x *syntax) advance(line string) (end int, ok bool) {
 		if isKey && token != "}" {
 			c = 'k'
 		}
-		if x.Last, end = c, next; !ok || x.Open == "" {
+		x.Last, end = c, next
+		if !ok || x.Open == "" {
 			return end, ok
 		}
 	}

@@ -37,7 +37,8 @@ func inLists(line string, p place) (from int) {
 	if first < 0 || first > len(separators.FindAllString(namesBefore.FindString(line[:p.start]), -1)) {
 		return 0
 	}
-	if from = p.end + m[4]; first > 0 {
+	from = p.end + m[4]
+	if first > 0 {
 		from += gaps[first-1][1]
 	}
 	return from
@@ -163,7 +164,8 @@ func (s *Scanner) phasesBeside(line string, p place) []besidePhase {
 				listed = phases
 			}
 			s.beside[numbers].at, end = start, start+length
-			if numbers++; listed > 1 && numbers == listed {
+			numbers++
+			if listed > 1 && numbers == listed {
 				return s.beside[:phases]
 			}
 		case kind != 0:

@@ -100,7 +100,8 @@ func (c *Choice) besideLogger(s *Source, v *Value) []protocol.Point {
 		points = append([]protocol.Point{{Metric: v.Metric, Step: shown.FirstStep, Value: math.Float64frombits(shown.First)}}, points...)
 	}
 	points[0].Anew = true
-	if printed.Logger = s.Logger; !roundsTo(math.Float64frombits(s.Logger.First), points[0].Value) { // otherwise the logger was only faster
+	printed.Logger = s.Logger
+	if !roundsTo(math.Float64frombits(s.Logger.First), points[0].Value) { // otherwise the logger was only faster
 		printed.Replaced = rankOf(s.Kind, s.Form)
 	}
 	*s = printed
@@ -120,7 +121,8 @@ type printedCurve struct {
 
 func (c *printedCurve) add(p protocol.Point) {
 	c.Last = math.Float64bits(p.Value)
-	if c.Values++; c.Values == 1 {
+	c.Values++
+	if c.Values == 1 {
 		c.First, c.FirstStep = c.Last, p.Step
 	}
 	c.Varies = c.Varies || c.Last != c.First

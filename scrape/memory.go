@@ -28,7 +28,10 @@ type habits struct {
 func (p *page) habits() habits { return habits{p.Fractions, p.Epochless, p.Marks, p.Block} }
 
 func (p *page) recall(h habits) {
-	p.Fractions, p.Epochless, p.Marks, p.Block = h.Fractions, h.Epochless, h.Marks, h.Block
+	p.Fractions = h.Fractions
+	p.Epochless = h.Epochless
+	p.Marks = h.Marks
+	p.Block = h.Block
 }
 
 func (m Memory) habits(stderr bool) habits {
@@ -43,7 +46,8 @@ func (m Memory) habits(stderr bool) habits {
 func Remember(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed []string) {
 	m = Memory{Metrics: map[string]remembered{}}
 	for i, r := range readers {
-		if m.Streams[i] = r.last.Habits; finished {
+		m.Streams[i] = r.last.Habits
+		if finished {
 			m.Streams[i].Block = ""
 		}
 	}

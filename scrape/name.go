@@ -59,7 +59,8 @@ func newName(text string) name {
 	n.dot = strings.LastIndexByte(text, '/') + 1
 	n.unit = n.dot > 0 || slices.Contains(n.words, "per")
 	if len(n.words) > 1 {
-		if n.phase = Phase(n.words[0]); n.phase != 0 {
+		n.phase = Phase(n.words[0])
+		if n.phase != 0 {
 			rest := newName(strings.Join(n.words[1:], "_"))
 			n.rest = &rest
 			n.back = &name{text: rest.text + "_" + n.words[0], words: append(slices.Clone(n.words[1:]), n.words[0])}
@@ -105,7 +106,8 @@ func wordsIn(text string) iter.Seq[string] {
 // tellingIn returns the words of a text that tell it apart from others, in order.
 func tellingIn(text string) (words []string) {
 	for word := range wordsIn(text) {
-		if word = wordForm(word); !means[word] && !fillers[word] {
+		word = wordForm(word)
+		if !means[word] && !fillers[word] {
 			words = append(words, word)
 		}
 	}
@@ -228,7 +230,8 @@ func (n *name) places(line, section string, all []place) []place {
 	}
 	if n.dot > 0 && section == n.text[:n.dot] {
 		last := newName(n.text[n.dot:])
-		if all = last.places(line, "", all); len(all) > before {
+		all = last.places(line, "", all)
+		if len(all) > before {
 			return all
 		}
 	}

@@ -124,7 +124,10 @@ func readNumber(s string, m *decimalMark) (v float64, n int, r reading) {
 	if found == nil {
 		return 0, 0, noNumber
 	}
-	sign, word, special, exponent := found[1], found[2], found[4], found[5]
+	sign := found[1]
+	word := found[2]
+	special := found[4]
+	exponent := found[5]
 	if strings.HasPrefix(special, "INF") {
 		word = "inf"
 	} else if special != "" {
@@ -188,7 +191,9 @@ func readDigits(s string, m *decimalMark) (digits string, r reading) {
 		return s, whole
 	}
 	last := marks[len(marks)-1][0]
-	head, mark, single := s[:last], decimalMark(s[last]), len(marks) == 1
+	head := s[:last]
+	mark := decimalMark(s[last])
+	single := len(marks) == 1
 	fraction := (mark == '.' || mark == ',') && (*m == 0 || *m == mark) && (single || grouped.MatchString(head) && strings.IndexByte(head, s[last]) < 0)
 	thousands := grouped.MatchString(s) && *m != mark && (single || mark != '.' || *m == ',') // 1.234.567 may be a version
 	switch {

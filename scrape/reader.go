@@ -38,7 +38,8 @@ func (p *Parser) NewReader(from Position, choice *Choice) (*Reader, error) {
 func (r *Reader) Next() ([]protocol.Point, error) {
 	for !r.Idle() && !r.stopped {
 		values := r.behind
-		if r.behind = nil; values == nil {
+		r.behind = nil
+		if values == nil {
 			f, parsed, err := r.peek()
 			if err != nil {
 				return nil, err
@@ -47,8 +48,11 @@ func (r *Reader) Next() ([]protocol.Point, error) {
 				return r.end(f, parsed)
 			}
 			earlier, now := r.held.settle(f)
-			if values = now; len(earlier) > 0 {
-				values, r.behind, r.offset = earlier, append([]Value{}, now...), r.last.End
+			values = now
+			if len(earlier) > 0 {
+				values = earlier
+				r.behind = append([]Value{}, now...)
+				r.offset = r.last.End
 			}
 			r.last, r.ahead = *f, r.ahead[1:]
 		}
@@ -73,7 +77,8 @@ func (r *Reader) peek() (f *finding, parsed int64, err error) {
 			}
 			r.number += len(r.ahead)
 		}
-		if f = &r.ahead[0]; f.Restarted {
+		f = &r.ahead[0]
+		if f.Restarted {
 			r.from = 0
 		}
 		if f.Anchor >= r.from {
@@ -87,9 +92,13 @@ func (r *Reader) end(next *finding, parsed int64) ([]protocol.Point, error) {
 	var values []Value
 	switch isLimited := r.limit < math.MaxInt64; {
 	case r.final && isLimited:
-		values, r.held, r.offset = r.held, nil, r.limit
+		values = r.held
+		r.held = nil
+		r.offset = r.limit
 	case r.final, !isLimited && len(r.held) == 0:
-		values, r.held, r.offset = r.held, nil, max(parsed, r.from)
+		values = r.held
+		r.held = nil
+		r.offset = max(parsed, r.from)
 	case isLimited:
 		// A script may save right after it has drawn a full bar, so its values count even if no line shows that the bar is over.
 		values = slices.DeleteFunc(slices.Clone(r.held), func(v Value) bool { return v.Partial })

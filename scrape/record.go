@@ -119,7 +119,8 @@ func recordOn(line string) (r flatRecord) {
 		case previous == ":":
 			r.add(key, token, end-len(token), depth > 1)
 		}
-		if at, previous = end, token; depth == 0 {
+		at, previous = end, token
+		if depth == 0 {
 			if strings.Contains(line[end:], "{") { // a list of objects is a document
 				return flatRecord{}
 			}

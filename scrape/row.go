@@ -28,7 +28,8 @@ func isLabel(cell string) bool {
 func (t *table) labelled(line string, cells []Cell, index string) tableRow {
 	r := tableRow{cells: cells, index: index}
 	add := func(text string, first bool) {
-		if first = first && !t.Steps; isLabel(text) || first && strings.ContainsFunc(text, unicode.IsLetter) { // 7B
+		first = first && !t.Steps
+		if isLabel(text) || first && strings.ContainsFunc(text, unicode.IsLetter) { // 7B
 			r.labels = append(r.labels, segment{text: text})
 		} else if first && hasDigit(text) && !strings.Contains(text, ".") { // a class or a rank
 			r.labels = append(r.labels, segment{text, true})
@@ -49,7 +50,8 @@ func (t *table) labelled(line string, cells []Cell, index string) tableRow {
 	texts := make([]string, len(cells))
 	repeats := len(t.Above) == len(cells) && len(margin) == 0 && slices.ContainsFunc(cells, func(c Cell) bool { return isLabel(c.Text) })
 	for i, c := range cells {
-		if repeats = repeats && c.Text == ""; repeats {
+		repeats = repeats && c.Text == ""
+		if repeats {
 			c.Text = t.Above[i]
 		}
 		texts[i] = c.Text
@@ -138,7 +140,8 @@ func (s *Scanner) inColumn(n *name, r *tableRow, v Value) bool {
 		if kind != Whole && (kind < v.Kind || v.Kind >= Whole) {
 			v.Kind = kind
 		}
-		if v.Label += under; labels != nil {
+		v.Label += under
+		if labels != nil {
 			v.path = append(slices.Clip(labels), h.Text)
 		}
 		s.addCell(r, i, v)

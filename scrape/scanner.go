@@ -172,7 +172,9 @@ func raises(line string) bool {
 
 // byRules finds the values of the metrics that have a rule.
 func (s *Scanner) byRules(line []byte) []Value {
-	s.found, s.others, s.whole = s.found[:0], 0, false
+	s.found = s.found[:0]
+	s.others = 0
+	s.whole = false
 	before := -1
 	if len(s.names) > 0 || s.discovers {
 		before = s.inDocument(line)
@@ -190,7 +192,8 @@ func (s *Scanner) byRules(line []byte) []Value {
 		return append(found, s.onLine(line, s.patterns)...)
 	}
 	text := PlainText(line)
-	if s.state.Text, s.state.Table = true, (table{}); before > 0 {
+	s.state.Text, s.state.Table = true, (table{})
+	if before > 0 {
 		s.onLine(text[:before], nil)
 	}
 	if len(s.patterns) > 0 || mayHaveEpoch(text) {
@@ -252,8 +255,12 @@ func (s *Scanner) onLine(line []byte, patterns []pattern) []Value {
 	}
 	for i := range s.found {
 		v := &s.found[i]
-		if v.onBar = s.bar == barLive || s.bar == barOpen; sanity {
-			v.Kind, v.Form, v.Label, v.guess = Running, Column, "", true
+		v.onBar = s.bar == barLive || s.bar == barOpen
+		if sanity {
+			v.Kind = Running
+			v.Form = Column
+			v.Label = ""
+			v.guess = true
 		}
 	}
 	if len(s.found) > 0 {
@@ -290,7 +297,8 @@ func (s *Scanner) bare(line []byte) bool {
 
 // firstByte returns the first byte of a line that is no space or quote; 0 if there is none.
 func firstByte(line []byte) byte {
-	if line = bytes.TrimLeft(line, ` "'`); len(line) == 0 {
+	line = bytes.TrimLeft(line, ` "'`)
+	if len(line) == 0 {
 		return 0
 	}
 	return line[0]
@@ -325,7 +333,8 @@ func (s *Scanner) byMatch(m unclear) {
 	number, end, r := readValue(m.value, &s.state.Marks)
 	if r == ambiguous {
 		s.learnMarks(m.line)
-		if number, end, r = readValue(m.value, &s.state.Marks); r == ambiguous {
+		number, end, r = readValue(m.value, &s.state.Marks)
+		if r == ambiguous {
 			s.state.noteAmbiguous(m.line)
 			if s.ended {
 				s.unclear = append(s.unclear, m)

@@ -73,7 +73,8 @@ func (s *Scanner) contextOn(line string) Step {
 				reached = p.Reached
 			}
 			// If some epochs have fractions, the integral ones are not steps either.
-			if p.Fractions = p.Fractions || !ok && how > nothing; p.Fractions {
+			p.Fractions = p.Fractions || !ok && how > nothing
+			if p.Fractions {
 				continue
 			}
 			if ok && epoch < 0 {
@@ -238,7 +239,8 @@ func single(text string) (label string, batch bool) {
 		return "", false
 	}
 	m := numbered.FindStringSubmatch(text)
-	if batch = m != nil && len(m[1]) >= len("batch") && strings.EqualFold(m[1][:len("batch")], "batch"); m == nil || batch {
+	batch = m != nil && len(m[1]) >= len("batch") && strings.EqualFold(m[1][:len("batch")], "batch")
+	if m == nil || batch {
 		return "", batch
 	}
 	return strings.ToLower(m[1]) + " " + m[2], false

@@ -67,7 +67,8 @@ func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units ma
 		for i := known; i < len(s.curves); i++ {
 			s.curves[i].ValuesAfter = len(places) - placed
 		}
-		if epochs = max(epochs, s.scanner.state.Epochs); stream == OnStdout {
+		epochs = max(epochs, s.scanner.state.Epochs)
+		if stream == OnStdout {
 			onStdout = len(places)
 		}
 	}
@@ -169,7 +170,8 @@ func (s *survey) read(stream Form, open func() io.Reader) (err error) {
 		}
 		sh := s.list[shapes[number]]
 		number++
-		if sh.seen++; sh.isDue() {
+		sh.seen++
+		if sh.isDue() {
 			s.catchUp(sh)
 			s.parse(sh, line, start, end)
 			return
@@ -177,7 +179,9 @@ func (s *survey) read(stream Form, open func() io.Reader) (err error) {
 		if sh.skipped == 0 {
 			s.waiting = append(s.waiting, sh)
 		}
-		sh.latest, sh.number, sh.skipped = append(sh.latest[:0], line...), number, sh.skipped+1
+		sh.latest = append(sh.latest[:0], line...)
+		sh.number = number
+		sh.skipped = sh.skipped + 1
 	})
 	s.take(s.holder, s.held)
 	s.held = nil
@@ -226,7 +230,9 @@ func hashLetters(line []byte) uint64 {
 
 // hashLabels hashes the words of a line that a number follows.
 func hashLabels(line []byte) uint64 {
-	h, word, inWord := uint64(3), uint64(0), false
+	h := uint64(3)
+	word := uint64(0)
+	inWord := false
 	for _, c := range line {
 		switch {
 		case isLetter(c) || c == '_':
@@ -252,7 +258,8 @@ func (s *survey) catchUp(next *shape) {
 				s.choice.steps[metric] += int64(sh.skipped)
 			}
 		}
-		if sh.skipped = 0; sh != next {
+		sh.skipped = 0
+		if sh != next {
 			s.scanner.familiar = true
 			s.scanner.read(sh.latest) // its values lack their own context
 		}
@@ -268,7 +275,9 @@ func (s *survey) parse(sh *shape, line []byte, start, end int64) {
 	}
 	earlier, now := s.held.settle(&f)
 	s.take(s.holder, earlier)
-	sh.metrics, sh.near, s.holder = sh.metrics[:0], false, sh
+	sh.metrics = sh.metrics[:0]
+	sh.near = false
+	s.holder = sh
 	s.take(sh, now)
 }
 

@@ -95,7 +95,8 @@ func (s *Scanner) inTable(line string, step Step) bool {
 		return true
 	}
 	if len(found.Headings) > 2 { // another table begins, whose rows may have the names
-		if *t = found; found.Steps || s.discovers || slices.ContainsFunc(found.Headings, func(h Cell) bool { return valued.MatchString(h.Text) }) {
+		*t = found
+		if found.Steps || s.discovers || slices.ContainsFunc(found.Headings, func(h Cell) bool { return valued.MatchString(h.Text) }) {
 			*t = table{}
 		}
 		return false
@@ -209,9 +210,11 @@ func Cells(line string) []Cell {
 // cellsOf returns what may be the cells of a line, and its words if no marks stand between the cells. They are tight if single spaces stand
 // between the cells, or between the words of a sentence.
 func cellsOf(line string) (cells, words []Cell, tight bool) {
-	if cells = split(line); cells == nil {
+	cells = split(line)
+	if cells == nil {
 		words = wordsOf(line)
-		if cells = phrases(words); len(cells) == 1 {
+		cells = phrases(words)
+		if len(cells) == 1 {
 			return words, words, true
 		}
 	}
@@ -286,17 +289,21 @@ func threeNames(cells []Cell) bool {
 // table. Each number must stand under a heading of its own, or the line must have as many words as the
 // table has columns.
 func (t *table) row(line string) (cells []Cell, label string, is bool) {
-	if cells = t.split(line); cells == nil && len(t.Headings) == 1 {
+	cells = t.split(line)
+	if cells == nil && len(t.Headings) == 1 {
 		cells = wordsOf(behindIndex(line))
 	} else if cells == nil {
-		if cells = wordsOf(line); !t.Steps || len(cells) != len(t.Headings) {
+		cells = wordsOf(line)
+		if !t.Steps || len(cells) != len(t.Headings) {
 			cells, label = t.underHeadings(cells)
 		}
 	}
 	if len(cells) != len(t.Headings) {
 		return nil, "", false
 	}
-	filled, numbers, aligned := 0, 0, true
+	filled := 0
+	numbers := 0
+	aligned := true
 	for i, c := range cells {
 		aligned = aligned && (c.Text == "" || c.From == t.Headings[i].From || c.To == t.Headings[i].To)
 		switch {
@@ -474,7 +481,8 @@ func (p *page) section(line string) {
 		p.Section = ""
 		return
 	}
-	if first = strings.TrimSpace(first); strings.HasSuffix(first, "/") && strings.Trim(rest, " |") == "" {
+	first = strings.TrimSpace(first)
+	if strings.HasSuffix(first, "/") && strings.Trim(rest, " |") == "" {
 		p.Section = first
 	}
 }

@@ -47,7 +47,9 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 	}
 	v := Value{Metric: n.text, Line: line.text, Step: line.step}
 	if at := NumberBefore(line.text, p.start, p.end); at >= 0 && !n.unit && !p.half && s.bar == barNone {
-		v.At, v.Kind, v.Form = at, Other, Spaced|s.out
+		v.At = at
+		v.Kind = Other
+		v.Form = Spaced | s.out
 		s.add(v, line.text[at:])
 		return
 	}
@@ -67,7 +69,10 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 	}
 	if from == 0 || form == Spaced && n.unit {
 		if at := unitOf(line.text, n, p); at >= 0 {
-			v.At, v.Kind, v.Form, v.loose = at, Whole, Spaced|s.out, !n.unit
+			v.At = at
+			v.Kind = Whole
+			v.Form = Spaced | s.out
+			v.loose = !n.unit
 			v.Label = subjectOf(line.text[:at]) + strings.Repeat("'", len(s.found)-s.others)
 			if s.bar == barLive {
 				v.Kind = Running
@@ -80,7 +85,8 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 	}
 	if s.bar == barNone && len(s.found) < manyValues {
 		for _, b := range s.phasesBeside(line.text, p) {
-			if from = 0; n.phase != 0 && b.kind != n.phase {
+			from = 0
+			if n.phase != 0 && b.kind != n.phase {
 				continue
 			}
 			v.At, v.Form = b.at, Similar|s.out
@@ -101,7 +107,10 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 	if kind == 0 || form == Spaced && !standsAlone(text) || s.bar == barLive && initial[label] {
 		return
 	}
-	v.At, v.Form, v.Label, v.named = from, form|s.out, label, kind >= Mean
+	v.At = from
+	v.Form = form | s.out
+	v.Label = label
+	v.named = kind >= Mean
 	if p.similar || n.unit && form == Named { // frame P: kb/s: 376 is less than 215 kb/s
 		v.Form = min(form, Similar) | s.out
 	}
@@ -232,7 +241,8 @@ func (s *Scanner) add(v Value, text string) {
 	}
 	if r == ambiguous {
 		s.learnMarks(v.Line)
-		if number, end, r = readValue(text, &s.state.Marks); r == ambiguous {
+		number, end, r = readValue(text, &s.state.Marks)
+		if r == ambiguous {
 			s.state.noteAmbiguous(v.Line)
 		}
 	}
@@ -301,7 +311,8 @@ func valueAfter(line string, p place) (from int, form Form, between string) {
 	}
 	form = Named
 	if mark, size := utf8.DecodeRuneInString(after); strings.ContainsRune("=:→≈~"+lineMarks, mark) {
-		if after = after[size:]; mark == '=' && len(bare) == len(rest) {
+		after = after[size:]
+		if mark == '=' && len(bare) == len(rest) {
 			form = Assigned
 		}
 		after = strings.TrimPrefix(after, ">") // loss => 0.3

@@ -62,7 +62,9 @@ func (s *Scanner) withoutPrefix(line string) string {
 	if m == nil {
 		return line
 	}
-	prefix, title, word := m[1], m[2], m[3]
+	prefix := m[1]
+	title := m[2]
+	word := m[3]
 	namesResults := strings.TrimRight(title, " :") != word
 	isTitle := Phase(word) != 0 && namesResults || phaseWord(line, len(prefix), len(prefix)+len(word)) != 0
 	hasMetric := slices.ContainsFunc(s.names, func(n name) bool { return len(n.places(line, "", nil)) > 0 }) ||

@@ -106,7 +106,8 @@ func Amount(text string) (number float64, end int) {
 	}
 	number, unit := measured(number, text, end)
 	if scale, of := factor(unit); len(of) < len(unit) && (of == "" || measures.MatchString(of)) && unit != "%" {
-		if number *= scale / 1e9; of == "" {
+		number *= scale / 1e9
+		if of == "" {
 			end += len(text[end:]) - len(strings.TrimLeft(text[end:], " [")) + len(unit)
 		}
 	}

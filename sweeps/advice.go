@@ -19,7 +19,9 @@ type ResourceUsage struct {
 
 // UsedBy sums up the points of the series in Usage.
 func UsedBy(points []Point) ResourceUsage {
-	sum, n, greatest := map[string]float64{}, map[string]float64{}, math.NaN()
+	sum := map[string]float64{}
+	n := map[string]float64{}
+	greatest := math.NaN()
 	for _, p := range points {
 		sum[p.Metric] += p.Value
 		n[p.Metric]++
@@ -53,9 +55,15 @@ func Advise(trials []ResourceUsage) (advice []string) {
 	if len(trials) == 0 {
 		return nil
 	}
-	busiest, memory, size, cores := 0.0, 0.0, math.Inf(1), math.Inf(1)
+	busiest := 0.0
+	memory := 0.0
+	size := math.Inf(1)
+	cores := math.Inf(1)
 	for _, u := range trials {
-		busiest, memory, size, cores = max(busiest, u.GPU), max(memory, u.GPUMemory), min(size, u.GPUSize), min(cores, u.Cores)
+		busiest = max(busiest, u.GPU)
+		memory = max(memory, u.GPUMemory)
+		size = min(size, u.GPUSize)
+		cores = min(cores, u.Cores)
 	}
 	if busiest > idle || busiest == 0 { // trials that never compute on their GPU would not gain from sharing it
 		return nil

@@ -48,7 +48,8 @@ func (a Artifact) Step() (unit string, n int64) {
 	}
 	last := all[len(all)-1]
 	n, _ = strconv.ParseInt(last[2], 10, 64) // the pattern allows 18 digits, which fit
-	if unit = "step"; strings.HasPrefix(strings.ToLower(last[1]), "ep") {
+	unit = "step"
+	if strings.HasPrefix(strings.ToLower(last[1]), "ep") {
 		unit = "epoch"
 	}
 	return unit, n

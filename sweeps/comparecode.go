@@ -189,7 +189,8 @@ func newFileHistory(states []CodeState) *fileHistory {
 				continue
 			}
 			h.recorded[s.Sources][f.Path], h.isData[f.Path] = f.Digest, f.Role == FileOfData
-			if first[f.Path] = cmp.Or(first[f.Path], f.Digest); first[f.Path] != f.Digest {
+			first[f.Path] = cmp.Or(first[f.Path], f.Digest)
+			if first[f.Path] != f.Digest {
 				h.varying[f.Path] = true
 			}
 		}
@@ -213,7 +214,9 @@ func (h *fileHistory) original(digest string) string {
 // there must have been several writes, and more for a type that users edit more often than programs do. Data has only its times
 // compared, so it is undecided until a later attempt shows who writes it.
 func (h *fileHistory) writtenByTrials(states []CodeState) (files, undecidedData []string) {
-	attempts, writers, writes := 0, map[string]int{}, map[string]map[FileChange]bool{}
+	attempts := 0
+	writers := map[string]int{}
+	writes := map[string]map[FileChange]bool{}
 	grown := map[string]int{}   // rewriting a cache shows as a write only to a worker that started after the cache was created
 	isSeen := map[string]bool{} // a completed attempt has found a change
 	for _, s := range states {
@@ -234,7 +237,8 @@ func (h *fileHistory) writtenByTrials(states []CodeState) (files, undecidedData 
 				}
 				continue
 			}
-			if writers[c.Path]++; writes[c.Path] == nil {
+			writers[c.Path]++
+			if writes[c.Path] == nil {
 				writes[c.Path] = map[FileChange]bool{}
 			}
 			writes[c.Path][c] = true

@@ -57,6 +57,9 @@ func (c Counting) Apply(s Summary, points []Point) Summary {
 			s.Last = mean
 		}
 	}
-	s.Min, s.MinStep, s.Max, s.MaxStep = s.Last, s.LastStep, s.Last, s.LastStep
+	s.Min = s.Last
+	s.MinStep = s.LastStep
+	s.Max = s.Last
+	s.MaxStep = s.LastStep
 	return s
 }

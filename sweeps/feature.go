@@ -101,7 +101,8 @@ func Releases() (list []Release) {
 // Features returns the features of a release.
 func (r Release) Features() (list []Feature) {
 	for _, h := range history {
-		if list = append(list, h.added...); h.release == r {
+		list = append(list, h.added...)
+		if h.release == r {
 			break
 		}
 	}

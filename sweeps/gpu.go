@@ -72,7 +72,8 @@ func (r Resources) ShareOf(g GPU) GPUShare {
 	case r.GPUs >= 1, g.Exclusive:
 	case r.GPUs > 0:
 		s.Part = max(1, int(math.Round(r.GPUs*WholeGPU)))
-		if s.Memory = r.GPUMemory; s.Memory == 0 {
+		s.Memory = r.GPUMemory
+		if s.Memory == 0 {
 			s.Memory = int64(r.GPUs * float64(g.Memory))
 		}
 	default:

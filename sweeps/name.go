@@ -38,7 +38,8 @@ func AsName(text string) string { return reduce(norm.NFC.String(text), notInName
 
 // ASCIIName is the name under which the first release recorded a sweep that is called name today.
 func ASCIIName(name string) string {
-	if name = reduce(name, notASCII); name == "" {
+	name = reduce(name, notASCII)
+	if name == "" {
 		return NoName
 	}
 	return name

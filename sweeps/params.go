@@ -95,7 +95,8 @@ func (p Params) Without(paths ...string) Params {
 				continue
 			}
 			group = Params(group).Without(rest)
-			if p[name] = group; len(group) == 0 {
+			p[name] = group
+			if len(group) == 0 {
 				delete(p, name)
 			}
 		}
@@ -222,7 +223,8 @@ func appendExact(b []byte, f float64) []byte {
 		return append(b, "null"...)
 	}
 	from := len(b)
-	if b = AppendFloat(b, f); !bytes.ContainsAny(b[from:], ".e") {
+	b = AppendFloat(b, f)
+	if !bytes.ContainsAny(b[from:], ".e") {
 		b = append(b, ".0"...)
 	}
 	return b

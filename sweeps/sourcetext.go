@@ -133,7 +133,9 @@ func (s SourceText) Apply(changes []FileChange, texts SourceText) SourceText {
 		if j := slices.IndexFunc(texts.Files, func(f SourceFile) bool { return f.Path == c.Path && f.Digest == c.Digest }); j >= 0 {
 			s.Files[i] = texts.Files[j]
 		} else if f := &s.Files[i]; f.Digest != c.Digest {
-			f.Digest, f.Text, f.Omitted = c.Digest, "", true
+			f.Digest = c.Digest
+			f.Text = ""
+			f.Omitted = true
 		}
 	}
 	s.Files = slices.DeleteFunc(s.Files, func(f SourceFile) bool { return f.Digest == DigestMissing })

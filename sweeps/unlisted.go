@@ -62,7 +62,8 @@ type Span struct{ First, Last, Count int64 }
 
 // Add extends the span by the curve's next point.
 func (s *Span) Add(p Point) {
-	if s.Count++; s.Count == 1 {
+	s.Count++
+	if s.Count == 1 {
 		s.First = p.Step
 	}
 	s.Last = p.Step
@@ -89,7 +90,8 @@ func ValueAt(curve iter.Seq[Point], objective Span, step int64) (at Point, ok bo
 	var near []Point // the latest point before the step, and those up to the next step
 	for p := range curve {
 		own.Add(p)
-		if last = p; p.Step < step {
+		last = p
+		if p.Step < step {
 			near = near[:0]
 		}
 		if p.Step <= step+1 {

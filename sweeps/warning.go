@@ -75,7 +75,8 @@ func (l *Warnings) Add(w Warning) bool {
 		if w.Trial == WholeSweep && same || w.Trial != WholeSweep && other.concerns(w.Trial) {
 			return false
 		}
-		if alike++; w.Trial != WholeSweep && other.Trial != WholeSweep && joins < 0 && (same || alike == maxTexts) {
+		alike++
+		if w.Trial != WholeSweep && other.Trial != WholeSweep && joins < 0 && (same || alike == maxTexts) {
 			joins = i
 		}
 	}
@@ -143,7 +144,8 @@ func (l *Warnings) Remove(trial int64, which func(WarningKind) bool) (changed bo
 			if len(trials) == 0 {
 				continue
 			}
-			if w.Trial, w.Others = trials[0], trials[1:]; len(w.Others) == 0 {
+			w.Trial, w.Others = trials[0], trials[1:]
+			if len(w.Others) == 0 {
 				w.Others = nil
 			}
 		}

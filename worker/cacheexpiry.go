@@ -61,7 +61,8 @@ func hasWrittenFiles(dir string) (found bool) {
 			return nil
 		}
 		info, err := entry.Info()
-		if found = err == nil && info.ModTime().After(made.ModTime()); found {
+		found = err == nil && info.ModTime().After(made.ModTime())
+		if found {
 			return fs.SkipAll
 		}
 		return err

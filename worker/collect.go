@@ -30,8 +30,13 @@ func Collect(ctx context.Context, cfg Config, dir string) (err error) {
 	if cfg.handover, err = filepath.Abs(dir); err != nil {
 		return err
 	}
-	cfg.Name, cfg.Slots, cfg.Resources, cfg.Labels = o.Name, o.Slots, o.Resources, o.Labels
-	cfg.GPUs, cfg.OwnGPU, cfg.SharedDir = gpu.Set{Devices: o.GPUs}, o.OwnGPU, o.SharedDir
+	cfg.Name = o.Name
+	cfg.Slots = o.Slots
+	cfg.Resources = o.Resources
+	cfg.Labels = o.Labels
+	cfg.GPUs = gpu.Set{Devices: o.GPUs}
+	cfg.OwnGPU = o.OwnGPU
+	cfg.SharedDir = o.SharedDir
 	cfg.WorkDir, cfg.IdleExit = cfg.handover, time.Second
 	a, err := New(cfg)
 	if err != nil {

@@ -82,7 +82,8 @@ func (p *dirPool) take(dir string) *pooledDir {
 func (p *dirPool) give(at *attempt) bool {
 	pooled := at.pooled
 	if pooled == nil || !at.silent() {
-		if pooled = p.inspect(at.dir); pooled == nil {
+		pooled = p.inspect(at.dir)
+		if pooled == nil {
 			return false
 		}
 	}

@@ -35,7 +35,8 @@ func (a *Agent) checkDiskSpace() (lastFull time.Time) {
 	var full string
 	if a.cfg.LowDisk != nil {
 		// The cache gives way to trials.
-		if full = a.cfg.LowDisk(); full != "" && a.uploads.EmptyCache() {
+		full = a.cfg.LowDisk()
+		if full != "" && a.uploads.EmptyCache() {
 			full = a.cfg.LowDisk()
 		}
 	}

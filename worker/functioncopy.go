@@ -26,7 +26,9 @@ func placeFunction(task *sweeps.Task) *sweeps.Task {
 		placed.Code.Digest, placed.Data = "", usersData
 		return &placed
 	}
-	placed.Program, placed.Command, placed.Snapshot = sweeps.FunctionProgram, []string{"${interpreter}", "${program}"}, true
+	placed.Program = sweeps.FunctionProgram
+	placed.Command = []string{"${interpreter}", "${program}"}
+	placed.Snapshot = true
 	placed.Env = map[string]string{envFunctionCopy: "code"}
 	if len(usersData) > 0 {
 		placed.Env[envFunctionCopy] = "data"

@@ -149,7 +149,9 @@ func (g *gpus) refresh(ctx context.Context, trials func() []gpu.Trial) (before, 
 	if err == nil {
 		g.last, g.read = r, time.Now()
 	}
-	before, g.busy, g.note = g.busy, found, note
+	before = g.busy
+	g.busy = found
+	g.note = note
 	if !maps.Equal(before, found) {
 		nudge(g.changed)
 	}
@@ -218,7 +220,9 @@ func (a *Agent) checkGPUs(ctx context.Context) {
 func (a *Agent) trialsOnGPUs() (list []gpu.Trial) {
 	for _, at := range a.held() {
 		at.mu.Lock()
-		proc, runs, ended := at.proc, at.phase == phaseRunning, at.end != nil
+		proc := at.proc
+		runs := at.phase == phaseRunning
+		ended := at.end != nil
 		at.mu.Unlock()
 		if ended {
 			continue

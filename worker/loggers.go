@@ -18,7 +18,9 @@ func (at *attempt) watchLoggers(dir string) {
 		dir = run.Dir // the process is in the view
 	}
 	t := at.loggersTrial(at.proc.Started())
-	t.PID, t.WorkDir, t.Others = at.proc.Pid(), dir, at.agent.home.root
+	t.PID = at.proc.Pid()
+	t.WorkDir = dir
+	t.Others = at.agent.home.root
 	at.agent.loggers.Begin(t)
 }
 

@@ -48,7 +48,9 @@ type readCursor struct {
 
 func newOutput(dir string, rules []sweeps.MetricRule, limit logLimit, log *slog.Logger) *output {
 	o := &output{dir: dir, follower: exec.Follow(dir, rules), limit: limit, log: log, freed: map[string]freed{}}
-	o.acked.logs, o.samples, o.finalSamples = map[string]int64{}, map[string]exec.LogSample{}, map[string][]byte{}
+	o.acked.logs = map[string]int64{}
+	o.samples = map[string]exec.LogSample{}
+	o.finalSamples = map[string][]byte{}
 	return o
 }
 
@@ -72,7 +74,8 @@ const maxWarned = 20
 // warn logs warnings about the attempt's files.
 func (o *output) warn(texts []string) {
 	for _, text := range texts {
-		if o.warned++; o.warned <= maxWarned {
+		o.warned++
+		if o.warned <= maxWarned {
 			o.log.Warn("a problem with the attempt's files", "warning", text)
 		}
 	}

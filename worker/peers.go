@@ -123,7 +123,8 @@ func (p *peers) reachable(address string) bool {
 func (p *peers) recordResult(address string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.failed[address]++; err == nil {
+	p.failed[address]++
+	if err == nil {
 		delete(p.failed, address)
 	}
 }
@@ -149,7 +150,8 @@ func (p *peers) fetch(ctx context.Context, from string, piece chunk.Piece) ([]by
 	data := make([]byte, piece.Size)
 	for n := 0; n < len(data); {
 		more, err := answer.Body.Read(data[n:])
-		if n += more; err != nil && n < len(data) {
+		n += more
+		if err != nil && n < len(data) {
 			return nil, err
 		}
 		silent.Reset(peerPause)
@@ -242,7 +244,8 @@ func (p *peers) give(w http.ResponseWriter, r *http.Request) {
 func (p *peers) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.tried = true; p.address != "" {
+	p.tried = true
+	if p.address != "" {
 		_ = p.server.Close() // others get the pieces elsewhere
 	}
 	p.client.CloseIdleConnections()

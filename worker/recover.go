@@ -76,7 +76,10 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 		return false
 	}
 	at := newAttempt(a, start, was.Task, dir)
-	at.ran, at.secret, at.tempDir, at.launchedOnce = was.Run, was.Secret, was.TempDir, true
+	at.ran = was.Run
+	at.secret = was.Secret
+	at.tempDir = was.TempDir
+	at.launchedOnce = true
 	at.program.warnings = was.Warnings
 	at.uploads.CheckpointDir = was.CheckpointDir
 	if private := exec.PrivateCheckpointDir(dir); was.CheckpointDir == "" || isDir(private) { // it may have released the trial's directory

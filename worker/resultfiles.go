@@ -183,7 +183,11 @@ func (r *resultFolder) find(dir string, ahead func(dir string) time.Duration, be
 			likely += 2
 		}
 		if (likely > likeliest || likely == likeliest && modified.After(changed)) && hasResult(now) {
-			file, text, own, likeliest, changed = below, now, isOwn, likely, modified
+			file = below
+			text = now
+			own = isOwn
+			likeliest = likely
+			changed = modified
 		}
 	}
 	// A file that is overwritten does not change its directory. If this search is incomplete, so is that for shared files, which reports it.

@@ -32,7 +32,8 @@ func (at *attempt) watchSilence() {
 			if began.After(last) {
 				last = began
 			}
-			if wait = limit - time.Since(last); wait <= 0 {
+			wait = limit - time.Since(last)
+			if wait <= 0 {
 				at.stop(sweeps.ClassTimeout, fmt.Sprintf("it printed and reported nothing for %s", limit))
 				return
 			}

@@ -31,7 +31,8 @@ import (
 func (at *attempt) original() string {
 	dir, c := at.task.WorkDir, at.task.Code
 	if cfg := at.agent.cfg; dir == "" || !isDir(dir) {
-		if dir = cfg.WorkDir; !cfg.WorkDirChosen && !hasProgram(dir, at.task) {
+		dir = cfg.WorkDir
+		if !cfg.WorkDirChosen && !hasProgram(dir, at.task) {
 			return "" // the worker was only started there
 		}
 		if below := filepath.Join(dir, c.Dir); originalOf(dir, c) == "" && isDir(below) {

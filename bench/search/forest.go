@@ -73,7 +73,11 @@ func grow(points, curves [][]float64, losses []float64, members []int, r *rand.R
 		}
 		explained := float64(len(b))*square(mean(losses, b)) + float64(len(a))*square(mean(losses, a))
 		if explained > most {
-			most, below, above, t.dimension, t.cut = explained, b, a, d, cut
+			most = explained
+			below = b
+			above = a
+			t.dimension = d
+			t.cut = cut
 		}
 	}
 	if below != nil {

@@ -203,7 +203,8 @@ func (r *Rival) ask(point search.Point) error {
 		if i < len(answer.Point) && answer.Point[i] != nil {
 			d := r.space[i]
 			_, from := rivalScale(d)
-			if point[i] = from(*answer.Point[i]); d.Choices == 0 {
+			point[i] = from(*answer.Point[i])
+			if d.Choices == 0 {
 				point[i] = min(max(point[i], d.Low), d.High) // against rounding errors
 			}
 		}

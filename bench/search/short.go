@@ -36,7 +36,8 @@ func newEpochs(p *Problem) *epochs { return &epochs{full: p.epochs(), lowest: ma
 // add counts an epoch that ended with a loss.
 func (e *epochs) add(loss float64) {
 	e.lowest = min(e.lowest, loss)
-	if e.spent++; e.spent%e.full == 0 {
+	e.spent++
+	if e.spent%e.full == 0 {
 		e.regret = append(e.regret, e.lowest)
 	}
 }
@@ -86,7 +87,8 @@ func RunEpochs(p *Problem, method string, trials int, seed uint64) ([]float64, e
 		for k, loss := range p.Curve(pointOf(p.Space, planned.Params))[from:length(planned.Params)] {
 			e.add(loss)
 			point := sweeps.Point{Step: int64(from + k + 1), Value: loss}
-			if sum = sum.Add(point); pruner != nil && pruner.Report(index, point).Stop {
+			sum = sum.Add(point)
+			if pruner != nil && pruner.Report(index, point).Stop {
 				class = sweeps.ClassStopped
 				break
 			}

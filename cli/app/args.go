@@ -40,7 +40,8 @@ func CompleteWith[T ~string](values []T) cobra.CompletionFunc {
 // SplitList splits names at commas.
 func SplitList(s string) (names []string) {
 	for name := range strings.SplitSeq(s, ",") {
-		if name = strings.TrimSpace(name); name != "" {
+		name = strings.TrimSpace(name)
+		if name != "" {
 			names = append(names, name)
 		}
 	}

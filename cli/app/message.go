@@ -87,7 +87,8 @@ func (a *App) print(kind, level, text string) {
 		return
 	}
 	m := ParseMessage(warningLabel.ReplaceAllString(strings.TrimPrefix(text, "note: "), "$1"))
-	if m.Kind, m.Level = kind, level; a.warnings.stream != nil {
+	m.Kind, m.Level = kind, level
+	if a.warnings.stream != nil {
 		a.warnings.stream(m)
 	} else {
 		a.warnings.pending = append(a.warnings.pending, m)

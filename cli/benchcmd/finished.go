@@ -98,12 +98,15 @@ func (opt finishedOptions) record(ctx context.Context, home string) (err error) 
 	const page = 5000
 	for i := range opt.trials {
 		t, points := finishedTrial(int64(i), opt.epochs, began.Add(time.Duration(i)*time.Minute))
-		if changes.Trials = append(changes.Trials, t); len(changes.Trials) == page || i == opt.trials-1 {
+		changes.Trials = append(changes.Trials, t)
+		if len(changes.Trials) == page || i == opt.trials-1 {
 			if err := ctx.Err(); err != nil {
 				return fmt.Errorf("create the home %s: %w", home, err)
 			}
 			n := int64(i + 1) // so an unfinished home has the number of trials that it really has
-			sweep.Next, sweep.Dispatched, sweep.Counts.Finished = n, n, n
+			sweep.Next = n
+			sweep.Dispatched = n
+			sweep.Counts.Finished = n
 			changes.Sweeps = []*sweeps.Sweep{sweep}
 			if err := stores.State.Commit(changes); err != nil {
 				return err

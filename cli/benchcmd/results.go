@@ -132,7 +132,10 @@ func (a *commands) benchResults(ctx context.Context, opt resultsOptions) (r resu
 	group := []string{"results", finishedSweep, "--group-by", "patch_size,depth", "--agg", "mean(test_accuracy), count()"}
 	r.cold = q.ask(1, top...)
 	r.top, r.filter, r.group = q.ask(9, top...), q.ask(9, filter...), q.ask(9, group...)
-	r.Cold, r.Top, r.Filter, r.Group = r.cold.wall, r.top.wall, r.filter.wall, r.group.wall
+	r.Cold = r.cold.wall
+	r.Top = r.top.wall
+	r.Filter = r.filter.wall
+	r.Group = r.group.wall
 	memory := func() (float64, error) {
 		used, err := c.usage()
 		return megabytes(used.PeakRSS - idle.RSS + q.memory), err
@@ -205,7 +208,8 @@ func (q *querier) ask(times int, args ...string) queryTime {
 			took, command, err = q.run(q.ctx, args)
 		}
 		after, usageErr := q.c.usage()
-		if q.err = errors.Join(q.err, err, usageErr); q.err != nil {
+		q.err = errors.Join(q.err, err, usageErr)
+		if q.err != nil {
 			return queryTime{}
 		}
 		wall = append(wall, milliseconds(took))

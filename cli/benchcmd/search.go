@@ -76,7 +76,8 @@ func (a *commands) runSearch(ctx context.Context, opt searchOptions) (err error)
 		fmt.Fprintf(a.Stdout, "at once  problem          method            seeds  regret after %d, %d and %d trials\n", opt.compare.Trials/4, opt.compare.Trials/2, opt.compare.Trials)
 	}
 	err = search.Compare(ctx, opt.compare, func(r search.Row) {
-		if rows = append(rows, r); !opt.asJSON {
+		rows = append(rows, r)
+		if !opt.asJSON {
 			fmt.Fprintf(a.Stdout, "%7d  %-15s  %-16s  %5d  %.4f  %.4f  %.4f\n",
 				r.Parallel, r.Problem, r.Method, r.Seeds, r.Regret[0], r.Regret[1], r.Regret[2])
 		}

@@ -62,7 +62,8 @@ func (a *commands) runCoordinator(ctx context.Context, opt coordinatorOptions) e
 	if err != nil {
 		return err
 	}
-	if a.host.Advertise = a.Config.Advertise; a.host.Advertise != "" {
+	a.host.Advertise = a.Config.Advertise
+	if a.host.Advertise != "" {
 		if err := home.CheckAdvertised(a.host.Advertise); err != nil {
 			return err
 		}

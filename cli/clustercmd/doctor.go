@@ -212,7 +212,8 @@ func (a *commands) checkCoordinator(ctx context.Context) finding {
 		addr = ""
 	}
 	if addr == "" && home.InUse(a.Config.Home) {
-		if addr = home.Address(a.Config.Home); addr == "" {
+		addr = home.Address(a.Config.Home)
+		if addr == "" {
 			return wrong("try again, or stop that process", "another swath process is using the home %s, but its address is unknown", a.Config.Home)
 		}
 	}

@@ -144,7 +144,8 @@ func (a *commands) kubernetes(ctx context.Context, args []string, opt kubernetes
 		if err != nil {
 			return fmt.Errorf("--pod %s: %w", opt.pod, console.WithoutPath(err))
 		}
-		if ignored = append(ignored, queue.Overridden()...); len(ignored) > 0 {
+		ignored = append(ignored, queue.Overridden()...)
+		if len(ignored) > 0 {
 			a.Warn("--pod %s: ignoring %s\nhint: the flags --image, --keep-entrypoint and -- --namespace set the image, the command and the namespace", opt.pod, strings.Join(ignored, ", "))
 		}
 	}

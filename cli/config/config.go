@@ -479,7 +479,8 @@ func (c Config) complete(flags *pflag.FlagSet) (Config, error) {
 	if c.Grace < 0 {
 		return c, fmt.Errorf("--grace %s: must be 0 or more", c.Grace)
 	}
-	if c.WorkDirChosen = c.WorkDir != ""; !c.WorkDirChosen {
+	c.WorkDirChosen = c.WorkDir != ""
+	if !c.WorkDirChosen {
 		c.WorkDir, err = os.Getwd()
 	} else {
 		c.WorkDir, err = absolute(c.WorkDir)

@@ -23,7 +23,8 @@ func GPUSummary(list []sweeps.GPU) string {
 		if g.Memory > 0 {
 			kind += " (" + bytesize.Format(g.Memory) + ")"
 		}
-		if count[kind]++; count[kind] == 1 {
+		count[kind]++
+		if count[kind] == 1 {
 			kinds = append(kinds, kind)
 		}
 		if g.Busy != "" {

@@ -83,7 +83,8 @@ func (r *Records) release() {
 	defer r.turn.RUnlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.users--; r.users > 0 {
+	r.users--
+	if r.users > 0 {
 		return
 	}
 	if r.timer != nil {

@@ -57,7 +57,8 @@ func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting
 	if c == nil && err == nil && service == ServiceAPIOrFiles {
 		c, err = r.OnHome(ctx, ToRead)
 	}
-	if g.Stopped = c == nil; g.Stopped {
+	g.Stopped = c == nil
+	if g.Stopped {
 		return nil, g, err
 	}
 	conn, err := c.rawConn(ctx)
@@ -65,9 +66,12 @@ func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting
 		c.Close()
 		return nil, g, fmt.Errorf("%w: connect to the coordinator: %w", sweeps.ErrUnavailable, err)
 	}
-	if g.Offline, g.Member = c.Offline, c.Member; !c.Offline {
+	g.Offline, g.Member = c.Offline, c.Member
+	if !c.Offline {
 		running := Running(r.Home)
-		g.Addresses, g.Build, g.ID = []string{cmp.Or(c.Advertised, c.Addr)}, running.Build, running.ID
+		g.Addresses = []string{cmp.Or(c.Advertised, c.Addr)}
+		g.Build = running.Build
+		g.ID = running.ID
 		if machine := Machine(r.Home); machine != "" && machine != g.Machine { // another login node
 			g.Machine, g.Boot = machine, ""
 		}

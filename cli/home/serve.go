@@ -134,7 +134,9 @@ func Serve(dir string, o Options) (*Server, error) {
 		return nil, errors.Join(err, stores.Close())
 	}
 	dispatch := coordinator.DefaultDispatch()
-	dispatch.Lease, dispatch.SharedPriorities, dispatch.Quotas = o.Lease, o.SharedPriorities, o.Quotas
+	dispatch.Lease = o.Lease
+	dispatch.SharedPriorities = o.SharedPriorities
+	dispatch.Quotas = o.Quotas
 	dispatch.Standalone = o.Standalone
 	if o.Dormant != nil {
 		dispatch.Patience = 0 // a run has only its own worker

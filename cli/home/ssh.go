@@ -54,7 +54,8 @@ func (r Route) OpenLink(ctx context.Context, m Remote, service Service) (*Link, 
 	if err != nil {
 		return nil, err
 	}
-	if l.unused = conn; service == ServiceAPIOrFiles && !l.greeting.Offline {
+	l.unused = conn
+	if service == ServiceAPIOrFiles && !l.greeting.Offline {
 		l.service = ServiceAPI // the files of a coordinator that is restarting must stay free
 	}
 	return l, nil
@@ -78,7 +79,8 @@ func (l *Link) open(ctx context.Context, unattended bool) (net.Conn, error) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.err = err; err != nil {
+	l.err = err
+	if err != nil {
 		return nil, err
 	}
 	l.greeting = g

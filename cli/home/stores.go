@@ -50,7 +50,10 @@ func open(dir string, o opening) (*stores, error) {
 
 // newCoordinator returns a coordinator of the stores. backups is the directory of its regular backups; empty for none.
 func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordinator.Coordinator {
-	cfg.Blobs, cfg.Artifacts, cfg.ReadOutput, cfg.RecordedUnits = s.Blobs, s.Artifacts, exec.ReadOutput, exec.RecordedUnits
+	cfg.Blobs = s.Blobs
+	cfg.Artifacts = s.Artifacts
+	cfg.ReadOutput = exec.ReadOutput
+	cfg.RecordedUnits = exec.RecordedUnits
 	cfg.SurveyOutput, cfg.QuoteOutput = exec.SurveyOutput, exec.QuoteOutput
 	cfg.References, cfg.WriteError = s.References, s.WriteError
 	cfg.Backup = func(w io.Writer) error { return backup.Write(w, s.Snapshot) }

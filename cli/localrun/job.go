@@ -236,7 +236,8 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 	default:
 		runs, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
 	}
-	if j.target = target; err == nil && runs {
+	j.target = target
+	if err == nil && runs {
 		if path := "/sweep/" + url.PathEscape(target.Name); j.AsJSON {
 			j.page = page.Address(path)
 		} else {

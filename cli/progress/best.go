@@ -92,7 +92,10 @@ func (l *BestTrial) refresh(ctx context.Context, cl *home.Client, id sweeps.Swee
 func (l *BestTrial) set(best *sweeps.Trial, feasible bool) {
 	row := results.FromTrial(best, l.aims, best.Ended)
 	if v, ok := row.Result(l.Objective.Name); ok {
-		l.Trial, l.row, l.Value, l.feasible = best, row, v, feasible
+		l.Trial = best
+		l.row = row
+		l.Value = v
+		l.feasible = feasible
 		l.compare(best)
 	}
 }

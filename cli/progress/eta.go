@@ -108,7 +108,9 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 			unknown = append(unknown, age.Seconds())
 			continue
 		}
-		known, sum, unstarted = known+1, sum+e.trial, unstarted-e.followers
+		known = known + 1
+		sum = sum + e.trial
+		unstarted = unstarted - e.followers
 		remaining = append(remaining, max(0, e.left))
 	}
 	// The trials of a chain differ in length, so only the progress of a running one tells what is left.

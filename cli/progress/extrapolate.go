@@ -52,7 +52,8 @@ func continuesTraining(t *sweeps.Trial, f *sweepfile.File) bool {
 func (p *TrialTimes) progressMetric(t *sweeps.Trial, f *sweepfile.File) (metric string, all int64) {
 	// The objective is preferred, because the number of values per step of other metrics may depend on the batch size.
 	metric = f.Spec.Objective.Name
-	if all = f.ExpectedValues(t); all > 0 && t.Metrics[metric].Count > 0 {
+	all = f.ExpectedValues(t)
+	if all > 0 && t.Metrics[metric].Count > 0 {
 		return metric, all
 	}
 	if p.values[metric] < 2 {

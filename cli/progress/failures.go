@@ -73,7 +73,9 @@ func (l *errorLog) news(p *sweeps.Progress, at time.Time) (lines []string) {
 	}
 	if more := p.Counts.Failed > l.failed || p.Counts.Retrying > l.retrying; more && l.query != nil && at.Sub(l.queried) >= time.Second {
 		rows = append(rows, l.query(`error != "" and state in ["failed", "pending"] and (state == "failed" or class not in ["lost", "preempted", "cancelled"])`)...)
-		l.failed, l.retrying, l.queried = p.Counts.Failed, p.Counts.Retrying, at
+		l.failed = p.Counts.Failed
+		l.retrying = p.Counts.Retrying
+		l.queried = at
 	}
 	if l.shown == nil {
 		l.shown = map[string]bool{}

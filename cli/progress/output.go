@@ -160,7 +160,9 @@ func ModelScore(file *spec.Spec, from *sweeps.MetricSource, k sweeps.Checkpoint)
 	if file.Objective.Name == "" || math.IsNaN(k.Value) {
 		return "", false
 	}
-	score, when, how := file.Objective.Name+" "+results.FormatNumber(k.Value), "just before or after", "printed"
+	score := file.Objective.Name + " " + results.FormatNumber(k.Value)
+	when := "just before or after"
+	how := "printed"
 	switch {
 	case k.Pairing == sweeps.PairingReported, file.Trainer != "":
 		return score, true

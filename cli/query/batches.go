@@ -84,7 +84,8 @@ func (w *batchWriter) write(to io.Writer) {
 	for part := range w.queue {
 		l := <-part
 		if l.err == nil && w.failed(nil) == nil {
-			if _, l.err = to.Write(l.text); l.err != nil {
+			_, l.err = to.Write(l.text)
+			if l.err != nil {
 				l.err = fmt.Errorf("writing results: %w", l.err)
 			}
 		}

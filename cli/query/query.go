@@ -111,7 +111,8 @@ func (a *Runner) ForEachSweep(ctx context.Context, names []string, concerns func
 			return err
 		}
 		n := len(found)
-		if found = slices.DeleteFunc(found, func(st *sweeps.SweepStatus) bool { return !concerns(st.State) }); len(found) == 0 {
+		found = slices.DeleteFunc(found, func(st *sweeps.SweepStatus) bool { return !concerns(st.State) })
+		if len(found) == 0 {
 			a.Note("none of the %d sweeps that match %s is left to %s", n, name, a.Command)
 		}
 		for _, st := range found {

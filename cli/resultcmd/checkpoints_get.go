@@ -196,7 +196,8 @@ func (a *commands) extractCheckpoint(ctx context.Context, cl *home.Client, k wir
 	var local error
 	if k.Copy != nil {
 		var f *sharedstore.Reader
-		if f, local = sharedstore.OpenCopy(a.Config.SharedCheckpoints, *k.Copy); local == nil {
+		f, local = sharedstore.OpenCopy(a.Config.SharedCheckpoints, *k.Copy)
+		if local == nil {
 			defer f.Close()
 			read = func(w io.Writer) error { return f.CopyTo(ctx, w, k.Copy.Size) }
 		}

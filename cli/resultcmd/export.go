@@ -119,7 +119,8 @@ func (a *commands) export(ctx context.Context, sweep string, opt exportOptions) 
 		return fmt.Errorf("unknown format %q\nhint: set --format to one of %s", opt.format, strings.Join(exportFormats, ", "))
 	}
 	if opt.format == "mlflow" {
-		if opt.out = cmp.Or(opt.out, os.Getenv("MLFLOW_TRACKING_URI")); opt.out == "" {
+		opt.out = cmp.Or(opt.out, os.Getenv("MLFLOW_TRACKING_URI"))
+		if opt.out == "" {
 			return errors.New("no MLflow server is specified\nhint: add its URL, as in -o http://HOST:5000, or set MLFLOW_TRACKING_URI")
 		}
 	} else if err := checkExportPath(sweep, opt); err != nil {

@@ -222,7 +222,8 @@ func (opt plotOptions) style() (style, error) {
 	if s.page.Width, err = length(opt.width); err != nil {
 		return s, fmt.Errorf("--width %s: %w", tabular.Clean(opt.width), err)
 	}
-	if s.page.Font = opt.font; !(opt.font >= 4 && opt.font <= 40) {
+	s.page.Font = opt.font
+	if !(opt.font >= 4 && opt.font <= 40) {
 		return s, fmt.Errorf("--font must be a size from 4 to 40 points, not %v", opt.font)
 	}
 	if opt.out != "" && !slices.Contains(plot.Formats(), s.format) {
@@ -246,7 +247,8 @@ func length(s string) (float64, error) {
 	for unit, points := range map[string]float64{"cm": 72 / 2.54, "mm": 7.2 / 2.54, "in": 72, "pt": 1} {
 		if number, is := strings.CutSuffix(s, unit); is {
 			n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
-			if n *= points; err != nil || math.IsNaN(n) || n < 72 || n > 40*72 {
+			n *= points
+			if err != nil || math.IsNaN(n) || n < 72 || n > 40*72 {
 				return 0, wrong
 			}
 			return n, nil

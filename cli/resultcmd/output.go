@@ -58,7 +58,9 @@ func (a *commands) warnAbout(st *sweeps.SweepStatus, prefix string) {
 // warnAboutResults is warnAbout for a query, which also says if the objective has no value, and lists the candidates if it is ambiguous.
 func (a *commands) warnAboutResults(ctx context.Context, cl *home.Client, of *query.SweepSet) {
 	for i, st := range of.Sweeps {
-		file, prefix, list := of.Files[i], "", st.AllWarnings.BesideResults()
+		file := of.Files[i]
+		prefix := ""
+		list := st.AllWarnings.BesideResults()
 		switch {
 		case len(of.Sweeps) > 1:
 			prefix = st.Name + ": "

@@ -59,7 +59,8 @@ their seed are averaged. A file is sized for one column of a two-column paper, a
   swath plot dcgan-epochs images --images 'samples*' -o samples.png`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {
-				if opt.kind = args[1]; opt.kind == "settings" { // the released name
+				opt.kind = args[1]
+				if opt.kind == "settings" { // the released name
 					opt.kind = "configurations"
 				}
 				args = args[:1]

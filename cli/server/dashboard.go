@@ -100,7 +100,8 @@ func (p *Dashboard) readPublic(host string) error {
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery+u.Fragment != "" {
 		return fmt.Errorf("--http-url %s: expected an address such as https://hub.example/user/anna/proxy/7421", p.proxyURL)
 	}
-	if p.public = u; !isLoopback(host) {
+	p.public = u
+	if !isLoopback(host) {
 		p.Note("note: the connection between the reverse proxy and the dashboard is not encrypted")
 	}
 	return nil

@@ -56,7 +56,8 @@ func plainHTTP2() *http.Protocols {
 // relayDashboard passes requests to the dashboard of the home's coordinator. While none is running, it shows the stored sweeps.
 func (a *Host) relayDashboard(ctx context.Context) error {
 	dir, g := a.Config.Home, a.Config.Greeting()
-	if g.Stopped = !home.Exists(dir); g.Stopped {
+	g.Stopped = !home.Exists(dir)
+	if g.Stopped {
 		return launch.Greet(a.Stdout, g)
 	}
 	if home.InUse(dir) {

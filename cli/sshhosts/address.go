@@ -44,14 +44,16 @@ func (a *commands) withAddress(last, next home.Start, server, running bool) home
 	addr := cmp.Or(flags.value("listen"), a.Config.Listen, "127.0.0.1:0")
 	wasOpen := flagValues(last.Flags).servesOtherMachines(last.Address)
 	if server && (flags.value("listen") == "" || !flags.servesOtherMachines(addr)) {
-		if addr = "0.0.0.0:0"; !wasOpen {
+		addr = "0.0.0.0:0"
+		if !wasOpen {
 			addr = freeAddress(withPortOf(addr, home.DefaultAddress), addr)
 		}
 	}
 	if open := flags.servesOtherMachines(addr); open == wasOpen && (open || running) {
 		addr = withPortOf(addr, last.Address)
 	}
-	if next.Address = addr; server || flags.value("listen") != "" && flags.servesOtherMachines(addr) {
+	next.Address = addr
+	if server || flags.value("listen") != "" && flags.servesOtherMachines(addr) {
 		// The flag has the final port from the start, so that the next request finds nothing to change.
 		next.Flags = flags.with(flagValues{"listen": {freeAddress(addr, addr)}})
 	}

@@ -141,7 +141,8 @@ func (a *commands) launchHere(ctx context.Context, remoteHome string, status boo
 	if err != nil {
 		return err
 	}
-	if reply.Problems = append(reply.Problems, place.problems...); r.JSON {
+	reply.Problems = append(reply.Problems, place.problems...)
+	if r.JSON {
 		fmt.Fprintln(a.Stdout) // a shell's start-up files may have left a line incomplete
 		return a.PrintJSON(reply)
 	}
@@ -155,7 +156,11 @@ func (r hereRequest) repeatAtBoot(b launch.Background, remoteHome string) error 
 	if err != nil {
 		return fmt.Errorf("find the swath binary: %w", err)
 	}
-	r.Join, r.Server, r.Move, r.Replace, r.Repair = "", nil, false, false, true
+	r.Join = ""
+	r.Server = nil
+	r.Move = false
+	r.Replace = false
+	r.Repair = true
 	return saveBootScript(b, r, program, "launch", "here", "--remote-home", remoteHome)
 }
 

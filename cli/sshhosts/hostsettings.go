@@ -65,7 +65,8 @@ func (h upHost) keptSettings() (args []string) {
 func shellWords(args []string) string {
 	words := make([]string, len(args))
 	for i, arg := range args {
-		if words[i] = arg; !strings.HasPrefix(arg, "--") {
+		words[i] = arg
+		if !strings.HasPrefix(arg, "--") {
 			words[i] = command.Quoted(arg)
 		}
 	}

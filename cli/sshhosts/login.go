@@ -126,7 +126,8 @@ func cleanRemoteHome(dir string) (string, error) {
 func (a *commands) remoteOf(h upHost) home.Remote {
 	m := home.Remote{Host: h.Host, Options: h.SSH, RemoteHome: h.RemoteHome}
 	if last, err := a.Config.Remote(m.Address()); err == nil {
-		if m.RemoteHome = cmp.Or(m.RemoteHome, last.RemoteHome); m.Options == nil {
+		m.RemoteHome = cmp.Or(m.RemoteHome, last.RemoteHome)
+		if m.Options == nil {
 			m.Options = last.Options
 		}
 		m.Binary = last.Binary

@@ -106,7 +106,8 @@ func (a *commands) repair(ctx context.Context, opt repairOptions) error {
 				continue
 			}
 			p := away[h.Host]
-			if p.looks++; p.looks > max(p.wait, 1) {
+			p.looks++
+			if p.looks > max(p.wait, 1) {
 				s, began := &upSession{a, cl, name, program, list, false}, time.Now()
 				if w, err := s.start(ctx, h, true); errors.Is(err, launch.ErrRejected) && h.ForServer {
 					p = patience{0, math.MaxInt}

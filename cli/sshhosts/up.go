@@ -78,7 +78,8 @@ swath down HOST --forget. With HOST, all other worker flags return to their defa
   swath down`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if args = TakeLauncherArgs(cmd, args); len(args) > 0 && strings.HasPrefix(args[0], "-") {
+			args = TakeLauncherArgs(cmd, args)
+			if len(args) > 0 && strings.HasPrefix(args[0], "-") {
 				return fmt.Errorf("%s is not a host\nhint: to pass options to sbatch, add --launch slurm before --", args[0])
 			}
 			opt.workerFlags = workerArgs(cmd.Flags())
@@ -129,7 +130,9 @@ func (a *commands) upHosts(ctx context.Context, args []string, opt upOptions) er
 		return err
 	}
 	for i, h := range named {
-		h.Binary, h.Args, h.RemoteHome = opt.binary, opt.workerFlags, opt.remoteHome
+		h.Binary = opt.binary
+		h.Args = opt.workerFlags
+		h.RemoteHome = opt.remoteHome
 		h, dropped := h.completed(slices.Concat(known, stopped))
 		if !exitsWhenIdle(h.Args) && flagValue(h.Args, "on-idle-exit") != "" {
 			return ErrNoIdleExit
@@ -241,7 +244,8 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 			defer turns.await(ctx, host)()
 			began := console.Now()
 			started, err := s.start(ctx, host, false)
-			if failed[i] = err; err != nil {
+			failed[i] = err
+			if err != nil {
 				a.hostFailed(host, "cannot start a worker", err)
 				return
 			}

@@ -82,7 +82,8 @@ func (a *commands) cancelInterrupted(ctx context.Context, cl *home.Client, names
 	if err != nil {
 		return err
 	}
-	if *cl = *ending; !cl.Offline {
+	*cl = *ending
+	if !cl.Offline {
 		return fmt.Errorf("%w: a coordinator has started meanwhile, so nothing was deleted", sweeps.ErrConflict)
 	}
 	for _, name := range names {

@@ -79,7 +79,8 @@ func (a *commands) explain(ctx context.Context, trial string) error {
 			if err != nil {
 				return err
 			}
-			if e.Class = t.Outcome.Class; len(rows.Rows) == 1 {
+			e.Class = t.Outcome.Class
+			if len(rows.Rows) == 1 {
 				e.Trial = &rows.Rows[0]
 			}
 		}

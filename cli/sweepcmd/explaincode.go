@@ -118,7 +118,8 @@ func writeCode(root string, text sweeps.SourceText, project string, outputs swee
 	_, noProject := os.Stat(project)
 	for _, f := range text.Files {
 		if f.Omitted || chunk.Digest([]byte(f.Text)) != f.Digest { // released versions stored only valid UTF-8
-			if out.Missing = append(out.Missing, f.Path); noProject == nil && hasChanged(filepath.Join(project, f.Path), f) {
+			out.Missing = append(out.Missing, f.Path)
+			if noProject == nil && hasChanged(filepath.Join(project, f.Path), f) {
 				out.Changed = append(out.Changed, f.Path)
 			}
 			continue

@@ -277,7 +277,8 @@ func (a *commands) bestOf(ctx context.Context, cl *home.Client, file *spec.Spec,
 	if len(goals) == 0 {
 		return nil, fmt.Errorf("--best needs an objective, and sweep %q has none\nhint: name the trials, as in %[1]s/0", sweep)
 	}
-	if indices = analysis.Rank(file, found.Rows).Top(most); len(indices) == 0 {
+	indices = analysis.Rank(file, found.Rows).Top(most)
+	if len(indices) == 0 {
 		return nil, fmt.Errorf("no trial of sweep %q has finished with a value of %q in a feasible configuration", sweep, goals[0].Name)
 	}
 	if len(goals) > 1 {

@@ -106,7 +106,8 @@ func (p *printer) again() func(wire.LogPiece) bool {
 	return func(piece wire.LogPiece) bool {
 		n := min(skip[piece.Stream], int64(len(piece.Data)))
 		skip[piece.Stream] -= n
-		if piece.Data = piece.Data[n:]; len(piece.Data) == 0 {
+		piece.Data = piece.Data[n:]
+		if len(piece.Data) == 0 {
 			return true
 		}
 		return p.print(piece)

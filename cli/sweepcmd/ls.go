@@ -129,7 +129,9 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 	var asked sync.WaitGroup
 	for i, st := range list {
 		asked.Go(func() {
-			best, varied, changed := "-", "-", ""
+			best := "-"
+			varied := "-"
+			changed := ""
 			if i < mostValued {
 				best, varied, changed = a.bestValue(ctx, cl, history[st.ID]), history[st.ID].varied(width), history[st.ID].changed(width)
 			}

@@ -36,7 +36,8 @@ func readHistory(ctx context.Context, cl *home.Client, all []*sweeps.SweepStatus
 			text, _ := cl.SourceText(ctx, st.ID)
 			return text
 		})
-		if history[st.ID] = s; st.WorkDir != "" {
+		history[st.ID] = s
+		if st.WorkDir != "" {
 			latest[project] = s
 		}
 	}

@@ -140,7 +140,9 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 	if err != nil {
 		return err
 	}
-	left, over, best := "", "", progress.BestTrial{}
+	left := ""
+	over := ""
+	best := progress.BestTrial{}
 	if unreadable == nil {
 		best, over = progress.BestTrialOf(ctx, cl, st.ID, file), overLimits(ctx, cl, st, file)
 	}

@@ -48,7 +48,8 @@ func scriptDefaults(file string, s *spec.Spec) map[string]string {
 	delivery, _ := f.deliver(params) // Read reports the error
 	var keys []command.Declared
 	for _, edited := range delivery.Files {
-		if keys = append(keys, command.ConfigKeys(edited.Path, read)...); config != "" { // the script may not read its default
+		keys = append(keys, command.ConfigKeys(edited.Path, read)...)
+		if config != "" { // the script may not read its default
 			offered = program.Declared()
 		}
 	}

@@ -90,7 +90,8 @@ func (r *refusals) add(index int64, err error) {
 	if err == nil {
 		return
 	}
-	if r.bad++; r.bad == 1 {
+	r.bad++
+	if r.bad == 1 {
 		r.first, r.index = err, index
 	}
 }

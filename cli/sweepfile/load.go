@@ -229,7 +229,10 @@ func (f *File) WithGoalOf(before *spec.Spec) *File {
 		return f
 	}
 	kept := *f
-	kept.Source, kept.Spec, kept.Plan, kept.withoutGoal = f.withoutGoal, s, plan, nil
+	kept.Source = f.withoutGoal
+	kept.Spec = s
+	kept.Plan = plan
+	kept.withoutGoal = nil
 	return &kept
 }
 

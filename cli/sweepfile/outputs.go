@@ -40,7 +40,9 @@ func (f *File) sharedOutputs() (all []mistake) {
 		if ext := filepath.Ext(o.Path); len(ext) > 1 && (ext[1] < '0' || ext[1] > '9') {
 			own += "/" + filepath.Base(o.Path)
 		}
-		at, from, fix := o.Name, "", fmt.Sprintf("set the parameter `%s: {value: %q}`", o.Name, own)
+		at := o.Name
+		from := ""
+		fix := fmt.Sprintf("set the parameter `%s: {value: %q}`", o.Name, own)
 		switch o.Source {
 		case "parameters":
 		case "command", "env":

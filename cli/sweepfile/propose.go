@@ -201,8 +201,10 @@ func adapt(program string, reads *command.Program, proposed *File) adaptation {
 	delivery, _ := proposed.deliver(params) // Read reports the error
 	names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(delivery.Rest, name) })
 	c := adaptation{program: program, kept: unused(program, ".orig")}
-	if c.unread, c.advice = reads.Unread(names); c.advice == "" {
-		if c.unread = reads.Lacks(names); len(c.unread) > 0 {
+	c.unread, c.advice = reads.Unread(names)
+	if c.advice == "" {
+		c.unread = reads.Lacks(names)
+		if len(c.unread) > 0 {
 			c.advice = reads.Add(c.unread)
 		}
 	}

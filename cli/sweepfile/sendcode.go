@@ -32,7 +32,8 @@ func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepI
 	}
 	program := f.Program()
 	c := sweeps.Code{Env: environment(f.Spec), Version: f.codeVersion(), Seed: seed}
-	if c.EnvTime = code.EnvironTime(c.Env); c.Env != "" {
+	c.EnvTime = code.EnvironTime(c.Env)
+	if c.Env != "" {
 		c.Host, _ = os.Hostname() // without the host's name, workers compare the time
 		c.EnvInHome = code.InHome(c.Env)
 	}

@@ -48,7 +48,8 @@ func (a *Loader) Submit(ctx context.Context, cl *home.Client, f *File, s Submiss
 		}
 	}
 	text := f.sourceText()
-	if code.Sources = text.ID; text.Partial {
+	code.Sources = text.ID
+	if text.Partial {
 		a.Note("note: the project has too many files to record, so edits to the deepest ones may go unnoticed\nhint: let git ignore datasets and old runs")
 	}
 	return cl.Submit(ctx, sweeps.Submission{

@@ -48,7 +48,8 @@ func (a *Authority) newMember(t token, name string) (member, error) {
 	if t.Name != "" {
 		name = t.Name
 	}
-	if name = strings.TrimSpace(name); name == "" || len(name) > 200 {
+	name = strings.TrimSpace(name)
+	if name == "" || len(name) > 200 {
 		return member{}, fmt.Errorf("%w: a client needs a name of at most 200 bytes", sweeps.ErrInvalid)
 	}
 	var id [8]byte

@@ -70,7 +70,8 @@ func (s *sweepService) askWithExtras(ctx context.Context, r *pb.QueryTrialsReque
 	if mayReadConfig && isJoint {
 		answer.Hints = append(answer.Hints, s.unsweptHints(words, answer.Fields.Params(), sources, records)...)
 	}
-	if hidden = slices.DeleteFunc(hidden, func(key string) bool { return slices.Contains(extras.Config, key) }); len(hidden) > 0 {
+	hidden = slices.DeleteFunc(hidden, func(key string) bool { return slices.Contains(extras.Config, key) })
+	if len(hidden) > 0 {
 		answer.Hints = append(answer.Hints, fmt.Sprintf("the config files also differ in %s; to see a string, name it in --sort, --columns or --group-by", plural.List(hidden)))
 	}
 	return answer, nil

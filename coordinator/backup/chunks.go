@@ -78,7 +78,9 @@ func (c *chunker) end() error {
 	} else if err != nil {
 		return err
 	}
-	c.digests, c.chunk, c.hash = append(c.digests, digest), c.chunk[:0], 0
+	c.digests = append(c.digests, digest)
+	c.chunk = c.chunk[:0]
+	c.hash = 0
 	return nil
 }
 

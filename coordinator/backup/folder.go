@@ -105,7 +105,8 @@ func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written
 		if _, err = io.CopyN(out, content, h.Size); err != nil {
 			return err
 		}
-		if c.skips = false; !same {
+		c.skips = false
+		if !same {
 			err = c.end()
 		}
 		fmt.Fprintf(text, "file %d %d %d %s\n", len(c.digests)-listed, h.Size, modified, strconv.Quote(h.Name))
@@ -157,7 +158,8 @@ func read(path string) (l list, err error) {
 	var one largeFile
 	name, left := "", 0
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSuffix(line, "\n"); strings.HasPrefix(line, "file ") {
+		line = strings.TrimSuffix(line, "\n")
+		if strings.HasPrefix(line, "file ") {
 			one = largeFile{}
 			quoted := ""
 			if _, err := fmt.Sscanf(line, "file %d %d %d %q", &left, &one.size, &one.modified, &quoted); err != nil {
@@ -172,7 +174,8 @@ func read(path string) (l list, err error) {
 		l.digests = append(l.digests, line)
 		if left > 0 {
 			one.digests = append(one.digests, line)
-			if left--; left == 0 {
+			left--
+			if left == 0 {
 				l.large[name] = one
 			}
 		}

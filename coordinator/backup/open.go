@@ -51,7 +51,8 @@ func Open(path string) (io.ReadSeekCloser, error) {
 	if err != nil {
 		return nil, err
 	}
-	if path = list[0]; filepath.Ext(path) != suffix {
+	path = list[0]
+	if filepath.Ext(path) != suffix {
 		f, err := os.Open(path)
 		if err != nil {
 			return nil, unreadable(path, err)

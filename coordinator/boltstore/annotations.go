@@ -32,7 +32,8 @@ func putAnnotations(tx *bbolt.Tx, list []sweeps.AnnotationChange) error {
 					return fmt.Errorf("the tags of trial %s/%d: %w", change.Sweep, i, err)
 				}
 			}
-			if annotation = change.Apply(annotation); annotation.Empty() {
+			annotation = change.Apply(annotation)
+			if annotation.Empty() {
 				err = bucket.Delete(key)
 			} else if record, e := json.Marshal(annotation); e == nil {
 				err = bucket.Put(key, record)

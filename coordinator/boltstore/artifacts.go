@@ -81,7 +81,8 @@ func (s *artifactStore) Put(a sweeps.Artifact, r io.Reader) error {
 		return storageError("make the directory of", path, err)
 	}
 	part := ""
-	if a.Kept = r != nil; a.Kept {
+	a.Kept = r != nil
+	if a.Kept {
 		if part, a.Size, err = writePart(path, r, a.IsReplaced()); err != nil {
 			return err
 		}
@@ -117,7 +118,8 @@ func (s *artifactStore) Link(a sweeps.Artifact, from string, modified time.Time,
 	if link, err := os.Lstat(part); err != nil || !os.SameFile(source, link) {
 		return false, nil // the file was replaced meanwhile
 	}
-	if a.Kept = !large; a.Kept {
+	a.Kept = !large
+	if a.Kept {
 		return true, s.install(a, path, part, lineOf(a))
 	}
 	line := lineOf(a)

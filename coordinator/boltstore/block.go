@@ -230,7 +230,9 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 // readValues reads what appendValues wrote into the values of a block's points, and reports whether it is intact. scratch is an
 // empty slice whose memory it may use.
 func (d *decoder) readValues(block []point, scratch []int64) bool {
-	way, exceptions, n := d.byte(), d.uvarint(), uint64(len(block))
+	way := d.byte()
+	exceptions := d.uvarint()
+	n := uint64(len(block))
 	if d.err != nil || exceptions > n || !validWay(way) {
 		return false
 	}

@@ -136,7 +136,8 @@ func (d *decoder) bool() bool {
 
 // rest continues where a cursor stopped.
 func (d *decoder) rest(c cursor) {
-	if d.b = c; c == nil {
+	d.b = c
+	if c == nil {
 		d.fail()
 	}
 }

@@ -92,7 +92,8 @@ func openColumns(dir string, state *file, identity string, opts Options) *column
 		c.removeLeftOvers()
 	}
 	if f, err := os.OpenFile(c.path, mode, 0o644); err == nil {
-		if c.file = f; c.load(last, noted) != nil {
+		c.file = f
+		if c.load(last, noted) != nil {
 			clear(c.sweeps)
 			c.file, c.end = nil, 0
 			_ = f.Close() // nothing was written to it
@@ -279,7 +280,8 @@ func (c *columnCache) markCommitted() (due bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.committed = len(c.changed)
-	if due = c.fresh >= c.rows; due {
+	due = c.fresh >= c.rows
+	if due {
 		c.fresh = 0
 	}
 	return due
@@ -366,7 +368,10 @@ func (c *columnCache) save(k cachedBatch, encoded []byte, began int, tx uint64) 
 	if err != nil {
 		return nil, err
 	}
-	k.at, k.size, k.verified, k.batch = at, e.size, true, b
+	k.at = at
+	k.size = e.size
+	k.verified = true
+	k.batch = b
 
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -87,7 +87,8 @@ func (s *stateStore) parts(id sweeps.SweepID) (parts []part, err error) {
 	var number uint32
 	var first, end, rows int64
 	err = s.f.view(func(tx *bbolt.Tx) error {
-		if number = numberOf(tx.Bucket(sweepIDsBucket), id); number == 0 {
+		number = numberOf(tx.Bucket(sweepIDsBucket), id)
+		if number == 0 {
 			return nil
 		}
 		key := binary.BigEndian.AppendUint32(nil, number)
@@ -133,7 +134,8 @@ func rowRange(tx *bbolt.Tx, number uint32) (first, end int64) {
 		return 0, 0
 	}
 	first = rowIndex(k)
-	if k, _ = c.Seek(binary.BigEndian.AppendUint32(nil, number+1)); k == nil {
+	k, _ = c.Seek(binary.BigEndian.AppendUint32(nil, number+1))
+	if k == nil {
 		k, _ = c.Last()
 	} else {
 		k, _ = c.Prev()
@@ -221,7 +223,8 @@ func (s *scanner) fill(number uint32, from, to int64) (next int64, ended bool, e
 					from, more = to, false
 					return nil
 				}
-				if more = s.builder.Rows() < 2*s.store.columns.rows; !more || n == scanRows {
+				more = s.builder.Rows() < 2*s.store.columns.rows
+				if !more || n == scanRows {
 					from = rowIndex(k)
 					return nil
 				}
@@ -329,7 +332,8 @@ func (s *scanner) row(tx *bbolt.Tx, number uint32, index int64, record []byte, e
 		why = d.block()
 		d.varint() // Preemptions
 		run := d.block()
-		if ran = len(run) > 0; ran && string(run) != s.run {
+		ran = len(run) > 0
+		if ran && string(run) != s.run {
 			known, err := s.store.readRun(tx, number, string(run))
 			if err != nil {
 				return err

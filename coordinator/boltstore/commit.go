@@ -182,7 +182,9 @@ func encodeRows(trials []*sweeps.Trial) ([]row, error) {
 // before: batches of columns may have their old content.
 func putRows(tx *bbolt.Tx, rows []row) (changed []rowID, err error) {
 	ids := tx.Bucket(sweepIDsBucket)
-	trials, live, trialIDs := tx.Bucket(trialsBucket), tx.Bucket(liveBucket), tx.Bucket(trialIDsBucket)
+	trials := tx.Bucket(trialsBucket)
+	live := tx.Bucket(liveBucket)
+	trialIDs := tx.Bucket(trialIDsBucket)
 	checkpointed := tx.Bucket(checkpointedBucket)
 	// Rows come in order of index and grow a little when they end.
 	trials.FillPercent = 0.85

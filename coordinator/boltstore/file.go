@@ -216,7 +216,8 @@ func panickedInStore() bool {
 	frames := runtime.CallersFrames(callers[:runtime.Callers(3, callers[:])]) // without rescue
 	for more := true; more; {
 		var frame runtime.Frame
-		if frame, more = frames.Next(); strings.HasPrefix(frame.Function, "swath/") {
+		frame, more = frames.Next()
+		if strings.HasPrefix(frame.Function, "swath/") {
 			return strings.HasPrefix(frame.Function, "swath/coordinator/boltstore.")
 		}
 	}

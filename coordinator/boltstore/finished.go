@@ -109,7 +109,8 @@ func (s *stateStore) finished(tx *bbolt.Tx, c *bbolt.Cursor, id sweeps.TrialID, 
 			}
 			k, _ = c.Next()
 		}
-		if wanted = wanted[1:]; len(wanted) == 0 {
+		wanted = wanted[1:]
+		if len(wanted) == 0 {
 			return nil, nil
 		}
 		k, _ = c.Seek(trialIDKey([]byte(id), wanted[0].number, 0))

@@ -84,7 +84,8 @@ func (d *decoder) readInts(v []int64, n int) []int64 {
 	base := d.varint()
 	var step int64
 	if head&byDifference != 0 {
-		if step = d.varint(); d.err == nil {
+		step = d.varint()
+		if d.err == nil {
 			v = append(v, base)
 			n--
 		}

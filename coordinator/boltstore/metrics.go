@@ -146,7 +146,9 @@ func newPoints(tx *bbolt.Tx, batches []curves.Batch) (next []int64, work map[str
 
 // write records the points of one attempt.
 func (s *metricStore) write(tx *bbolt.Tx, e *blockEncoder, a *appending) error {
-	attempts, records, chunks := tx.Bucket(attemptsBucket), tx.Bucket(seriesBucket), tx.Bucket(chunksBucket)
+	attempts := tx.Bucket(attemptsBucket)
+	records := tx.Bucket(seriesBucket)
+	chunks := tx.Bucket(chunksBucket)
 	// Attempts come roughly in order of index, and the records of the latest grow.
 	records.FillPercent = 0.85
 	chunks.FillPercent = 1
@@ -267,7 +269,9 @@ type addition struct {
 
 // begin deletes the points that the series has so far.
 func (a *addition) begin(chunks *bbolt.Bucket, attempt string) error {
-	a.points, a.full, a.tail = a.points[:0], 0, nil
+	a.points = a.points[:0]
+	a.full = 0
+	a.tail = nil
 	for {
 		keys := keysOf(chunks, seriesKey(attempt, a.number), purgeBatch)
 		for _, key := range keys {

@@ -141,7 +141,9 @@ func (v *saved) Close() {
 // Copy implements files.Saved. The sweep counts as removed until it has a record: if this process dies before, the next one frees
 // the space.
 func (v *saved) Copy(change func(*sweeps.Trial)) (err error) {
-	id, state, home := v.sweep.ID, v.home.State.(*stateStore), filepath.Dir(v.home.files[0].path)
+	id := v.sweep.ID
+	state := v.home.State.(*stateStore)
+	home := filepath.Dir(v.home.files[0].path)
 	if err := v.checkOrigins(state); err != nil {
 		return err
 	}
@@ -212,7 +214,8 @@ func (v *saved) copyTrials(home *stateStore, number []byte, change func(*sweeps.
 	var batch []*sweeps.Trial
 	write := func() error {
 		rows, err := encodeRows(batch)
-		if batch = batch[:0]; err != nil || len(rows) == 0 {
+		batch = batch[:0]
+		if err != nil || len(rows) == 0 {
 			return err
 		}
 		return home.update(func(tx *bbolt.Tx) error {
@@ -227,7 +230,8 @@ func (v *saved) copyTrials(home *stateStore, number []byte, change func(*sweeps.
 	var failed error
 	err := (&stateStore{f: v.state}).Trials(v.sweep.ID, 0, func(t *sweeps.Trial) bool {
 		change(t)
-		if batch = append(batch, t); len(batch) == most {
+		batch = append(batch, t)
+		if len(batch) == most {
 			failed = write()
 		}
 		return failed == nil
@@ -310,7 +314,8 @@ func copyRows(from *file, update func(func(*bbolt.Tx) error) error, bucket, old,
 				keys, values = append(keys, slices.Concat(number, k[len(old):])), append(values, bytes.Clone(v))
 				size += len(k) + len(v)
 			}
-			if next = nil; bytes.HasPrefix(k, old) {
+			next = nil
+			if bytes.HasPrefix(k, old) {
 				next = bytes.Clone(k)
 			}
 			return nil

@@ -60,7 +60,8 @@ func (l *logStore) Shorten(id sweeps.SweepID, spared func(index int64) bool) (fr
 		streams, _ := filepath.Glob(filepath.Join(dir, trial.Name(), "*", "*")) // the pattern has no mistake
 		for _, path := range streams {
 			n, err := l.shorten(dir, path)
-			if freed += n; err != nil {
+			freed += n
+			if err != nil {
 				return freed, err
 			}
 		}

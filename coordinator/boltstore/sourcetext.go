@@ -156,7 +156,8 @@ func (f *file) eraseFreePages() {
 	for range 100 {
 		hasReaders := false
 		_ = f.update(func(tx *bbolt.Tx) error { // the records are deleted in any case, and a full disk must not prevent that
-			if hasReaders = f.readers.Load() > 0 || f.db.Stats().OpenTxN > 0; hasReaders {
+			hasReaders = f.readers.Load() > 0 || f.db.Stats().OpenTxN > 0
+			if hasReaders {
 				return errUnchanged
 			}
 			return errors.Join(errUnchanged, zeroFreePages(tx))

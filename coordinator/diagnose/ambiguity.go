@@ -156,10 +156,12 @@ func (c *Checks) sampleFinished(sw *sweeps.Sweep) iter.Seq2[int64, error] {
 				if states == nil || states.Value(i) != string(sweeps.TrialFinished) {
 					continue
 				}
-				if seen++; seen <= next {
+				seen++
+				if seen <= next {
 					continue
 				}
-				if next = seen; seen >= part {
+				next = seen
+				if seen >= part {
 					next += stride - 1
 				}
 				if indices == nil {

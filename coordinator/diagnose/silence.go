@@ -139,7 +139,8 @@ func (c *Checks) Silent(sw *sweeps.Sweep, running []*sweeps.Trial) (remarks []st
 			c.Log.Warn("cannot check whether a trial hangs", "sweep", sw.Name, "err", err)
 		}
 		if remark != "" {
-			if remarks = append(remarks, remark); len(remarks) == most {
+			remarks = append(remarks, remark)
+			if len(remarks) == most {
 				break
 			}
 		}

@@ -65,7 +65,8 @@ func (s *State) failPending(now time.Time, sw *sweep, t *sweeps.Trial, why strin
 	s.continueChain(now, sw, t)
 	s.renewProposal(sw)
 	s.again = true // the next Tick ends the sweep if this was its last trial
-	if sw.unfitInARow++; sw.unfitInARow >= maxAside && sw.unseen() {
+	sw.unfitInARow++
+	if sw.unfitInARow >= maxAside && sw.unseen() {
 		sw.unfitInARow = 0
 		s.pause(now, sw, fmt.Sprintf("%d trials in a row could not start. The last one: %s", maxAside, why))
 	}

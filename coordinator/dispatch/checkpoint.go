@@ -18,7 +18,10 @@ func (s *State) onCheckpointed(now time.Time, e Checkpointed) error {
 		return fmt.Errorf("%w: a checkpoint of %s", sweeps.ErrFenced, e.Ref)
 	}
 	c := e.Checkpoint
-	c.Attempt, c.Saved, c.Failed, c.Final = e.Ref.Attempt, now, false, false
+	c.Attempt = e.Ref.Attempt
+	c.Saved = now
+	c.Failed = false
+	c.Final = false
 	if i := t.ResumePoint(); i >= 0 {
 		last := t.Checkpoints[i]
 		// A script may evaluate for so long that the score follows the upload.
@@ -61,7 +64,9 @@ func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
 		return err
 	}
 	t, c := e.Trial, e.Checkpoint
-	c.Saved, c.Failed, c.Final = now, false, false
+	c.Saved = now
+	c.Failed = false
+	c.Final = false
 	var live *sweeps.Trial
 	if sw != nil {
 		live = cmp.Or(sw.running[t.Index], sw.waiting.find(t.Index))

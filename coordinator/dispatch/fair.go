@@ -74,7 +74,9 @@ func (s *State) before(a, b *sweep) bool {
 // whose they are may belong to the one user who is known, for example if that user also uses the dashboard.
 func (s *State) compete() bool {
 	var first *sweep
-	known, several, matters := "", false, false
+	known := ""
+	several := false
+	matters := false
 	for _, sw := range s.order {
 		if !sw.hasMore() || len(sw.request.suited.list) == 0 || !s.handsOut(sw) || s.limited(sw) != "" {
 			continue
@@ -162,7 +164,8 @@ func (s *State) serveGroups(now time.Time, groups []*priorityGroup) {
 			s.reserveRoom(now, top, false)
 		}
 		if sw, w := s.choose(now, &next.open, s.slotFor); sw != nil {
-			if next.slots = s.has(sw); !stepBack(groups) {
+			next.slots = s.has(sw)
+			if !stepBack(groups) {
 				s.serve(now, sw, w)
 				next.slots, next.served = s.least(next), s.begun
 				stepBack(groups)

@@ -179,7 +179,9 @@ func (sw *sweep) addGPUFailure(w *worker, id string, t *sweeps.Trial) *gpuStreak
 	if i := slices.IndexFunc(w.GPUs, func(g sweeps.GPU) bool { return g.ID == id }); i >= 0 {
 		st.Index = w.GPUs[i].Index
 	}
-	st.worker, st.Worker, st.User = w, w.Name, sw.By
+	st.worker = w
+	st.Worker = w.Name
+	st.User = sw.By
 	st.needs, st.Error = w.wants(sw.requested(t)), t.Outcome.Describe()
 	st.Failures++
 	if !slices.Contains(st.trials, t) {
@@ -237,7 +239,11 @@ func (s *State) moveOffGPU(now time.Time, sw *sweep, w *worker, t *sweeps.Trial)
 	s.uncharge(now, sw, w, t)
 }
 
-func (st *gpuStreak) endExperiment() { st.trials, st.suspended, st.reproduced = nil, false, 0 }
+func (st *gpuStreak) endExperiment() {
+	st.trials = nil
+	st.suspended = false
+	st.reproduced = 0
+}
 
 // endExperiments uses the suspended GPUs again whose trials have all ended, or can run nowhere else.
 func (s *State) endExperiments(now time.Time, sw *sweep) {

@@ -58,7 +58,8 @@ func (x *index) acquire(pol Policy, avoided []sweeps.Device, workers []*worker) 
 
 // release undoes one acquire.
 func (x *index) release(r *request) {
-	if r.sweeps--; r.sweeps == 0 {
+	r.sweeps--
+	if r.sweeps == 0 {
 		x.requests = slices.DeleteFunc(x.requests, func(other *request) bool { return other == r })
 	}
 }

@@ -173,7 +173,10 @@ func (s *State) undoLoss(sw *sweep, t *sweeps.Trial) {
 	if !t.Started.IsZero() {
 		s.ledger.chargedUntil[t.TrialKey] = t.Ended
 	}
-	t.Outcome, t.Metrics, t.Ended, t.NotBefore = sweeps.Outcome{}, nil, time.Time{}, time.Time{}
+	t.Outcome = sweeps.Outcome{}
+	t.Metrics = nil
+	t.Ended = time.Time{}
+	t.NotBefore = time.Time{}
 	t.Losses, t.Silent = max(0, t.Losses-1), false
 	t.Machines = slices.Clone(t.Machines)
 	for i := range t.Machines {

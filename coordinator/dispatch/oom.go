@@ -53,7 +53,8 @@ const maxExcused = 2
 func excuseCrowding(t *sweeps.Trial, out sweeps.Outcome) (_ sweeps.Outcome, excused bool) {
 	wasExcused := func(a sweeps.PastAttempt) bool { return a.Outcome.Hint.Kind == sweeps.WarnGPUCrowded }
 	excused = out.Crowded && out.Class == sweeps.ClassOOM && count(t.Past, wasExcused) < maxExcused
-	if out.Crowded = false; excused {
+	out.Crowded = false
+	if excused {
 		out.Hint = sweeps.Hintf(sweeps.WarnGPUCrowded, "another program held much of the GPU's memory, so this failure does not count as a retry")
 	}
 	return out, excused
@@ -112,7 +113,8 @@ func (s *State) raiseMemoryFloor(sw *sweep, w *worker, t *sweeps.Trial, out swee
 	if floor == sw.waiting.memoryFloors[t.Index] {
 		return false
 	}
-	if floor.nowhere = !s.suitsAny(sw, floor.apply(sw.requested(t))); floor.nowhere && s.cfg.Patience == 0 {
+	floor.nowhere = !s.suitsAny(sw, floor.apply(sw.requested(t)))
+	if floor.nowhere && s.cfg.Patience == 0 {
 		return false
 	}
 	if sw.waiting.memoryFloors == nil {

@@ -34,7 +34,8 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 		verdict, problem = sweeps.ResumeIgnored, "counted its steps from the beginning instead of continuing the trial that was promoted"
 		resumption := *r
 		resumption.Warnings = r.Warnings.Without(sweeps.WarnNotContinued).Without(sweeps.WarnRestarted).Without(sweeps.WarnMoved)
-		if out.Resumption = &resumption; out.OK() {
+		out.Resumption = &resumption
+		if out.OK() {
 			out.Class, out.Message = sweeps.ClassExit, problem
 		}
 	case stalled && resumesInherited(t):

@@ -154,7 +154,9 @@ func (s *State) onAdmit(e Admit) error {
 		return fmt.Errorf("%w: no worker %q", sweeps.ErrNotFound, e.Worker)
 	}
 	s.clearStreaks(w)
-	w.cordoned, w.blamed, w.unfit = "", false, unfit{}
+	w.cordoned = ""
+	w.blamed = false
+	w.unfit = unfit{}
 	if e.Admit {
 		s.returnGPUs(func(f sweeps.GPUFault) bool { return w.offersDevice(f.Device) })
 		for _, sw := range s.order {

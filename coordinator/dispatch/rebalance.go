@@ -107,7 +107,8 @@ func longest(queues []backlog, n int) (picked []*queued) {
 			if len(b.last) < left {
 				break
 			}
-			if picked = append(picked, b.last[left-1]); len(picked) == n {
+			picked = append(picked, b.last[left-1])
+			if len(picked) == n {
 				return picked
 			}
 		}

@@ -84,7 +84,8 @@ func (s *State) reopen(now time.Time, sw *sweep, enough string) {
 	if sw.Closed && sw.State == sweeps.SweepRunning {
 		sw.Reason = "" // the reason was that it had found enough
 	}
-	if sw.Closed, sw.Enough = false, false; enough != "" {
+	sw.Closed, sw.Enough = false, false
+	if enough != "" {
 		s.closeSweep(now, sw, enough)
 	}
 }

@@ -18,7 +18,8 @@ func (s *State) recordWarnings(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) {
 }
 
 func (s *State) warn(sw *sweep, t *sweeps.Trial, w sweeps.Warning) {
-	if w.Trial = t.Index; sw.Warnings.Add(w) {
+	w.Trial = t.Index
+	if sw.Warnings.Add(w) {
 		s.markDirty(sw)
 	}
 }

@@ -72,7 +72,8 @@ func (m *Mem) Commit(c dispatch.Changes) error {
 		}
 	}
 	for _, a := range c.Cordoned {
-		if m.cordoned[a.Worker] = a; a.Why == "" {
+		m.cordoned[a.Worker] = a
+		if a.Why == "" {
 			delete(m.cordoned, a.Worker)
 		}
 	}
@@ -94,7 +95,8 @@ func (m *Mem) Commit(c dispatch.Changes) error {
 			if s.annotations == nil {
 				s.annotations = map[int64]sweeps.Annotation{}
 			}
-			if s.annotations[i] = change.Apply(s.annotations[i]); s.annotations[i].Empty() {
+			s.annotations[i] = change.Apply(s.annotations[i])
+			if s.annotations[i].Empty() {
 				delete(s.annotations, i)
 			}
 		}

@@ -36,7 +36,8 @@ type memContent struct {
 // Put implements files.ArtifactStore.
 func (m *MemArtifacts) Put(a sweeps.Artifact, r io.Reader) error {
 	c := &memContent{Artifact: a}
-	if c.Kept = r != nil; c.Kept {
+	c.Kept = r != nil
+	if c.Kept {
 		var err error
 		if c.data, err = io.ReadAll(r); err != nil {
 			return err

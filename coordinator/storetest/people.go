@@ -30,7 +30,9 @@ func testPeople(t *testing.T, s coordinator.Store) {
 	used(nobody, anna)
 	is("", anna, nobody)
 	used(anna)
-	anna.Trials, anna.Slots, anna.GPUs = 4, 2*time.Hour, 2*time.Minute
+	anna.Trials = 4
+	anna.Slots = 2 * time.Hour
+	anna.GPUs = 2 * time.Minute
 	is("2026-12-20", anna, nobody)
 	is("2026-12-21", nobody)
 	is("2027")

@@ -204,7 +204,9 @@ func testReplace(t *testing.T, s coordinator.Store) {
 	sw, tr := newSweep("s1", 0), newTrial("s1", 3, sweeps.TrialRunning)
 	commit(t, s, sw, tr)
 	sw, tr = sw.Clone(), cloneTrial(tr)
-	sw.State, sw.Next, sw.Counts.Finished = sweeps.SweepFinished, 4, 1
+	sw.State = sweeps.SweepFinished
+	sw.Next = 4
+	sw.Counts.Finished = 1
 	tr.State, tr.Outcome, tr.Ended = sweeps.TrialFinished, sweeps.Outcome{Class: sweeps.ClassOK}, epoch.Add(time.Minute)
 	commit(t, s, sw, tr)
 	list, err := s.Sweeps()
@@ -455,7 +457,9 @@ func testRemeasured(t *testing.T, s coordinator.Store) {
 func testAllOrNone(t *testing.T, s coordinator.Store) {
 	sw, tr := newSweep("s1", 0), newTrial("s1", 0, sweeps.TrialRunning)
 	commit(t, s, sw, tr)
-	changed, ended, orphan := sw.Clone(), newTrial("s1", 0, sweeps.TrialFinished), newTrial("unknown", 0, sweeps.TrialRunning)
+	changed := sw.Clone()
+	ended := newTrial("s1", 0, sweeps.TrialFinished)
+	orphan := newTrial("unknown", 0, sweeps.TrialRunning)
 	changed.Next = 99
 	err := s.Commit(dispatch.Changes{
 		Sweeps: []*sweeps.Sweep{changed, newSweep("s2", 0)},

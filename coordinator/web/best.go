@@ -65,7 +65,9 @@ func (d *dataset) winners(where string) ([]winner, error) {
 		out := winner{For: w.For, Trial: w.Trial.Index, Mean: analysis.NullFloat(w.Trial.Best[d.file.Objectives()[0].Name]), Feasible: w.Feasible, Fresh: w.Fresh}
 		params := w.Trial.Params
 		if w.Configuration != nil {
-			out.Mean, out.Count, params = w.Configuration.Mean, w.Configuration.Count, w.Configuration.Params
+			out.Mean = w.Configuration.Mean
+			out.Count = w.Configuration.Count
+			params = w.Configuration.Params
 		}
 		text, err := command.ParamsYAML(params, false)
 		if err != nil {
@@ -122,7 +124,10 @@ func findModel(r *http.Request, c *coordinator.Coordinator) (m model, err error)
 	missing := false
 	if m.Kept {
 		k := list[0]
-		m.Step, m.Value, m.Size, m.digest = k.Step, analysis.NullFloat(k.Value), k.Size, k.Digest
+		m.Step = k.Step
+		m.Value = analysis.NullFloat(k.Value)
+		m.Size = k.Size
+		m.digest = k.Digest
 		m.Kept, missing = !k.Missing, k.Missing
 	}
 	rerun := "swath rerun " + command.Quoted(fmt.Sprintf("%s/%d", sw.Name, t.Index))

@@ -158,7 +158,9 @@ func (d *datasets) joint(c *coordinator.Coordinator, names []string) (*dataset, 
 		if slices.Contains(ids, string(part.sweep.ID)) {
 			continue
 		}
-		next.parts, sources, ids = append(next.parts, part), append(sources, part.source), append(ids, string(part.sweep.ID))
+		next.parts = append(next.parts, part)
+		sources = append(sources, part.source)
+		ids = append(ids, string(part.sweep.ID))
 	}
 	p := d.slot(sweeps.SweepID(strings.Join(ids, ",")))
 	p.mu.Lock()

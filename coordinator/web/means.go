@@ -65,7 +65,8 @@ func (s *Server) means(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 		err := c.Curves(part.sweep.ID, metric, indices, meanPoints, func(t *sweeps.Trial, curve []sweeps.Point) bool {
 			list, begun := make([]plot.Point, len(curve)), begunOf(t, curve)
 			for i, p := range curve {
-				if list[i] = (plot.Point{X: float64(p.Step), Y: p.Value}); r.FormValue("times") == "true" {
+				list[i] = (plot.Point{X: float64(p.Step), Y: p.Value})
+				if r.FormValue("times") == "true" {
 					list[i].Y = p.Time.Sub(begun).Seconds()
 				}
 			}
@@ -84,7 +85,8 @@ func (s *Server) means(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	var steps, values, low, high []float64
 	for _, group := range (figures.Data{File: d.file, Rows: rows}).Groups(r.Form["by"]) {
 		m := spread.Mean(d.file.Configurations(), group, points)
-		if header.Left += m.Left; m.Trials == 0 {
+		header.Left += m.Left
+		if m.Trials == 0 {
 			continue
 		}
 		header.Means = append(header.Means, meanHeader{numbersOf(group), m.Trials, len(m.Points)})
@@ -93,7 +95,10 @@ func (s *Server) means(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 			if i < len(m.Spread) {
 				band = m.Spread[i]
 			}
-			steps, values, low, high = append(steps, p.X), append(values, p.Y), append(low, band.Low), append(high, band.High)
+			steps = append(steps, p.X)
+			values = append(values, p.Y)
+			low = append(low, band.Low)
+			high = append(high, band.High)
 		}
 	}
 	return answerNumbers(w, header, steps, values, low, high)

@@ -39,7 +39,9 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request, c *coordinator.
 	slots, busy, gpus := 0, 0, 0
 	for _, w := range h.Workers {
 		if w.State != "away" {
-			slots, busy, gpus = slots+w.Slots, busy+w.Running, gpus+len(w.GPUs)
+			slots = slots + w.Slots
+			busy = busy + w.Running
+			gpus = gpus + len(w.GPUs)
 		}
 	}
 	e.family("swath_slots", "Trials that the connected workers can run at a time.")

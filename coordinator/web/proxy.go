@@ -25,7 +25,8 @@ func RequireKey(key, addr string, next http.Handler) http.Handler {
 		switch {
 		case r.Method == http.MethodPost && r.URL.Path == "/api/login":
 			var in login
-			if r.Body = http.MaxBytesReader(w, r.Body, 1<<16); body(r, &in) != nil || !isKey(in.Key) {
+			r.Body = http.MaxBytesReader(w, r.Body, 1<<16)
+			if body(r, &in) != nil || !isKey(in.Key) {
 				fail(w, http.StatusUnauthorized, refusal)
 				return
 			}

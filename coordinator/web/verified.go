@@ -79,7 +79,8 @@ type heldResponse struct {
 func (h *heldResponse) WriteHeader(status int) { h.status = status }
 
 func (h *heldResponse) Write(p []byte) (int, error) {
-	if h.tail = append(h.tail, p...); len(h.tail) <= heldBytes {
+	h.tail = append(h.tail, p...)
+	if len(h.tail) <= heldBytes {
 		return len(p), nil
 	}
 	return len(p), h.release(len(h.tail) - heldBytes)

@@ -103,7 +103,8 @@ func (f *Folder) add(file, name string, info fs.FileInfo, above []fs.FileInfo) e
 	e := Entry{Path: name}
 	switch mode := info.Mode(); {
 	case mode.IsRegular():
-		if e.Size = info.Size(); mode&0o111 != 0 {
+		e.Size = info.Size()
+		if mode&0o111 != 0 {
 			e.Mode = 0o111
 		}
 	case mode.IsDir():
@@ -206,7 +207,8 @@ func (f *Folder) Describe(ctx context.Context, known string, moved func(bytes in
 		p := &m.Pieces[i]
 		spans := m.spans(i)
 		key, settled := f.key(m, i, time.Now())
-		if p.Digest = before[key]; p.Digest == "" {
+		p.Digest = before[key]
+		if p.Digest == "" {
 			data, err := readSpans(f.Root, spans, buf)
 			if err != nil {
 				return err

@@ -109,7 +109,9 @@ func ends(e Entry, mean int64) bool {
 // arrange computes where files and pieces begin. It returns an error if they do not fit together.
 func (m *Manifest) arrange() error {
 	at, end := int64(0), int64(0)
-	m.files, m.starts, m.cuts = nil, nil, nil
+	m.files = nil
+	m.starts = nil
+	m.cuts = nil
 	for i, e := range m.Entries {
 		if e.Size > 0 {
 			m.files, m.starts = append(m.files, i), append(m.starts, at)

@@ -129,7 +129,8 @@ func (t *Table) normalizeColumn(column int, e evidence, points, commas bool) err
 			continue
 		case !e.numeric:
 			if !warned && !e.lists && (grouped || !points) {
-				if warned = true; grouped {
+				warned = true
+				if grouped {
 					asFraction = asInteger
 				}
 				t.warn("line %d has %q in column %q, which is read as a string\nhint: write %s for a number, or '%s to keep the string without this warning",

@@ -37,9 +37,11 @@ func labelOf(row []string) (column int, s statistic) {
 		return -1, 0
 	}
 	label := strings.ToLower(strings.Trim(row[column], ":.* "))
-	if s = summaryLabels[label]; s == 0 {
+	s = summaryLabels[label]
+	if s == 0 {
 		first, _, _ := strings.Cut(label, " ") // as in "Mean of all runs"
-		if s = summaryLabels[first]; s == 0 {
+		s = summaryLabels[first]
+		if s == 0 {
 			return -1, 0
 		}
 	}

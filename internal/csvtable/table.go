@@ -78,7 +78,8 @@ func Read(text string, opt Options) (*Table, error) {
 func CheckEncoding(text string) error {
 	n := 0
 	for line := range strings.Lines(text) {
-		if n++; !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
+		n++
+		if !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
 			return fmt.Errorf("line %d is not valid UTF-8\nhint: save the file as UTF-8 (in Excel, as \"CSV UTF-8\")", n)
 		}
 	}
@@ -93,10 +94,17 @@ func detectDelimiter(text string) (rest string, delimiter rune) {
 	if line, after, ok := strings.Cut(text, "\n"); ok && strings.HasPrefix(line, "sep=") && len(strings.TrimRight(line, " ")) == 5 {
 		return "\n" + after, rune(line[4])
 	}
-	delimiter, longest, most := ',', 0, 0
+	delimiter = ','
+	longest := 0
+	most := 0
 	sample := text[:min(len(text), 1<<20)] + "\n"
 	for _, d := range ",;\t|" {
-		quoted, blank, n, before, run, lines := false, true, 0, 0, 0, 0
+		quoted := false
+		blank := true
+		n := 0
+		before := 0
+		run := 0
+		lines := 0
 		for _, r := range sample {
 			switch {
 			case r == '"':
@@ -113,7 +121,8 @@ func detectDelimiter(text string) (rest string, delimiter rune) {
 				}
 				before, n, lines = n, 0, lines+1
 			}
-			if blank = r == '\n'; lines == maxPreamble {
+			blank = r == '\n'
+			if lines == maxPreamble {
 				break
 			}
 		}
@@ -129,7 +138,9 @@ func detectDelimiter(text string) (rest string, delimiter rune) {
 // split returns the lines that have a value, without their trailing empty cells. Lines far beyond maxRows are only counted.
 func split(text string, delimiter rune, maxRows int) (t *Table, counted int, err error) {
 	r := csv.NewReader(strings.NewReader(text))
-	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = delimiter, -1, delimiter != '\t'
+	r.Comma = delimiter
+	r.FieldsPerRecord = -1
+	r.TrimLeadingSpace = delimiter != '\t'
 	t = &Table{}
 	for {
 		row, err := r.Read()
@@ -144,7 +155,8 @@ func split(text string, delimiter rune, maxRows int) (t *Table, counted int, err
 		}
 		width := 0
 		for i := range row {
-			if row[i] = strings.TrimSpace(row[i]); row[i] != "" {
+			row[i] = strings.TrimSpace(row[i])
+			if row[i] != "" {
 				width = i + 1
 			}
 		}
@@ -180,7 +192,9 @@ func (t *Table) takeHeader() error {
 		break
 	}
 	names, line := t.Rows[at], t.Lines[at]
-	t.Names, t.Rows, t.Lines = names, t.Rows[at+1:], t.Lines[at+1:]
+	t.Names = names
+	t.Rows = t.Rows[at+1:]
+	t.Lines = t.Lines[at+1:]
 	numbered := strings.HasPrefix(strings.TrimPrefix(strings.Join(names, ","), ","), "0,1") // the default names of pandas
 	if !numbered && !slices.ContainsFunc(names, func(s string) bool { return s != "" && !isNumber(s) }) {
 		return fmt.Errorf("line %d has numbers instead of column names\nhint: add a header line with one name per column", line)

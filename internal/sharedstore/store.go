@@ -53,7 +53,8 @@ func openStore(dir string) (*Store, error) {
 	if err != nil {
 		return nil, withoutPath(err)
 	}
-	if s.ID = strings.TrimSpace(string(text)); !goodWord.MatchString(s.ID) {
+	s.ID = strings.TrimSpace(string(text))
+	if !goodWord.MatchString(s.ID) {
 		return nil, fmt.Errorf("%s is damaged", s.path(idName))
 	}
 	return s, nil

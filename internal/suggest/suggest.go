@@ -70,7 +70,9 @@ func EditDistance(a, b string) int {
 		row[j] = j
 	}
 	for i := 1; i <= len(s); i++ {
-		two, one, row = one, row, make([]int, len(t)+1)
+		two = one
+		one = row
+		row = make([]int, len(t)+1)
 		row[0] = i
 		for j := 1; j <= len(t); j++ {
 			cost := 1

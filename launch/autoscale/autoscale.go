@@ -160,7 +160,8 @@ func (k *Autoscaler) RunOnce(ctx context.Context, file string) error {
 		k.Failed = 0 // the user may have corrected the cause
 		clear(k.Failures)
 	}
-	if k.Template = k.queue.Template(); k.Failed >= maxFailed {
+	k.Template = k.queue.Template()
+	if k.Failed >= maxFailed {
 		k.options.Limit = 1 // enough to find out whether jobs work again
 	}
 	status, err := k.reconcile(ctx)

@@ -126,7 +126,9 @@ func gpusFor(r sweeps.Resources, slots int) int {
 // needOf returns the resources of a job whose worker runs slots trials at a time. The job's time limit is enough for
 // three trials in a row that use up their time. If requests depend on parameters, the job fits the largest so far.
 func needOf(s *spec.Spec, largest sweeps.Resources, slots int) launch.Need {
-	r, least, n := s.Needs().Max(largest), s.Least(), float64(slots)
+	r := s.Needs().Max(largest)
+	least := s.Least()
+	n := float64(slots)
 	// In whole MiB and minutes, as clusters count.
 	return launch.Need{
 		CPUs: int(math.Ceil(max(r.CPUs*n, least.CPUs))), Memory: max((r.Memory*int64(slots)+1<<20-1)>>20<<20, least.Memory), GPUs: gpusFor(r, slots),

@@ -44,7 +44,8 @@ func (k *Autoscaler) observe(listed []launch.Job, workers []sweeps.WorkerStatus)
 				o.Present, o.Busy = true, o.Busy || w.Running > 0
 			}
 		}
-		if job.Met = job.Met || o.Present; o.Busy {
+		job.Met = job.Met || o.Present
+		if o.Busy {
 			k.worked(job)
 		}
 		switch {
@@ -72,7 +73,9 @@ func (k *Autoscaler) worked(job *jobState) {
 	if !job.Busy {
 		delete(k.Failures, job.Sweep)
 	}
-	job.Met, job.Busy, k.Failed = true, true, 0
+	job.Met = true
+	job.Busy = true
+	k.Failed = 0
 }
 
 // reap forgets the jobs that the queue no longer lists, and returns the last failure among them.

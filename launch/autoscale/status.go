@@ -18,7 +18,8 @@ func (k *Autoscaler) status(d launch.Demand, jobs []launch.Observed, refused err
 		if j.Need != d.Need || j.Present {
 			continue
 		}
-		if count[j.State]++; reason[j.State] == "" {
+		count[j.State]++
+		if reason[j.State] == "" {
 			reason[j.State] = j.Reason
 		}
 	}

@@ -45,11 +45,15 @@ func (c *Client) Import(ctx context.Context, in sweeps.Imported) (*sweeps.SweepS
 // importMessages splits a sweep into messages of limited size. The points of a trial may need several messages.
 func importMessages(in sweeps.Imported) iter.Seq[*pb.ImportSweepRequest] {
 	return func(yield func(*pb.ImportSweepRequest) bool) {
-		m, points, size := &pb.ImportSweepRequest{Id: string(in.ID), Name: in.Name, Source: in.Source, File: in.File, TrialCount: int64(len(in.Trials))}, 0, 0
+		m := &pb.ImportSweepRequest{Id: string(in.ID), Name: in.Name, Source: in.Source, File: in.File, TrialCount: int64(len(in.Trials))}
+		points := 0
+		size := 0
 		m.Warnings = Each(in.Warnings, warningToProto)
 		next := func() bool {
 			full := m
-			m, points, size = &pb.ImportSweepRequest{}, 0, 0
+			m = &pb.ImportSweepRequest{}
+			points = 0
+			size = 0
 			return yield(full)
 		}
 		for _, t := range in.Trials {

@@ -26,16 +26,23 @@ func (c *Conclusion) narrowed(name string, tried []*Configuration) (label string
 	}
 	recent := slices.SortedFunc(slices.Values(values[len(values)-max(fewest, len(values)/3):]), results.CompareValues)
 	// Find the narrowest window of sorted values that has most of them.
-	position, size, width := c.scale(name, values), int(math.Ceil(most*float64(len(recent)))), narrow
+	position := c.scale(name, values)
+	size := int(math.Ceil(most * float64(len(recent))))
+	width := narrow
 	var low, high any
 	for i, first := range recent[:len(recent)-size+1] {
 		last := recent[i+size-1]
 		if results.CompareValues(first, last) == 0 {
-			label, low, high = labelOf(first), first, last
+			label = labelOf(first)
+			low = first
+			high = last
 			break
 		}
 		if w := position(last) - position(first); w < width {
-			label, low, high, width = rangeLabel(first, last), first, last, w
+			label = rangeLabel(first, last)
+			low = first
+			high = last
+			width = w
 		}
 	}
 	if label == "" {
@@ -49,7 +56,9 @@ func (c *Conclusion) narrowed(name string, tried []*Configuration) (label string
 		p := float64(hits) / float64(all)
 		return float64(hits)*math.Log(p) + float64(all-hits)*math.Log(1-p)
 	}
-	n, all, before := len(values), count(values, inside), 0
+	n := len(values)
+	all := count(values, inside)
+	before := 0
 	for i := 1; i <= n-fewest; i++ {
 		if inside(values[i-1]) {
 			before++

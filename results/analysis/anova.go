@@ -131,7 +131,9 @@ func (c *component) draw(residuals []float64, noise float64, random *rand.Rand) 
 	// The size is drawn first, with the coefficients integrated out. The last entry stands for an absent component.
 	var odds [len(sizes) + 1]float64
 	for i, size := range sizes {
-		ratio, determinant, gain := size*size/noise, 1.0, 0.0
+		ratio := size * size / noise
+		determinant := 1.0
+		gain := 0.0
 		for j, fit := range fits {
 			spread := 1 + ratio*c.squares[j]
 			determinant, gain = determinant*spread, gain+fit*fit/spread
@@ -178,7 +180,8 @@ func drawAccidents(accidents, residuals []float64, noise float64, random *rand.R
 	against := (1 - prior) / prior / math.Sqrt(1-kept)
 	for i := range residuals {
 		r := residuals[i] + accidents[i]
-		if accidents[i] = 0; random.Float64()*(1+against*math.Exp(-r*r*kept/noise/2)) < 1 {
+		accidents[i] = 0
+		if random.Float64()*(1+against*math.Exp(-r*r*kept/noise/2)) < 1 {
 			accidents[i] = kept*r + math.Sqrt(kept*noise)*random.NormFloat64()
 		}
 		residuals[i], squares = r-accidents[i], squares+accidents[i]*accidents[i]
@@ -197,7 +200,9 @@ func drawShares(components []*component, y []float64, random *rand.Rand) (draws 
 	chains := max(steps/250, 1)
 	warmUp := steps / chains / 3
 	for range chains {
-		residuals, accidents, noise := slices.Clone(y), make([]float64, len(y)), 1.0
+		residuals := slices.Clone(y)
+		accidents := make([]float64, len(y))
+		noise := 1.0
 		for _, c := range components {
 			clear(c.coefficients)
 		}

@@ -43,7 +43,8 @@ func (c *Conclusion) compareBaseline() {
 	if b == nil || b.configuration.Count == 0 {
 		return
 	}
-	if b.Gain, b.GainCI = b.configuration.Behind, b.configuration.BehindCI; b.configuration.leader {
+	b.Gain, b.GainCI = b.configuration.Behind, b.configuration.BehindCI
+	if b.configuration.leader {
 		b.Gain = 0
 	}
 }

@@ -80,7 +80,8 @@ func shapesOf(trials []costly, name string) []shape {
 	position, power := positions(numbers, numeric), numeric
 	for degree := 1; degree <= maxDegree; degree++ {
 		// A slope and a parabola are equally likely, and higher degrees ever less.
-		if power = floats.MulTo(make([]float64, n), power, position); !add(power, math.Pow(float64(max(degree-1, 1)), -2)) {
+		power = floats.MulTo(make([]float64, n), power, position)
+		if !add(power, math.Pow(float64(max(degree-1, 1)), -2)) {
 			break
 		}
 	}
@@ -102,10 +103,13 @@ func positions(numbers, mask []float64) []float64 {
 	}
 	slices.Sort(sorted)
 	out := make([]float64, len(numbers))
-	if sorted = slices.Compact(sorted); len(sorted) < 2 {
+	sorted = slices.Compact(sorted)
+	if len(sorted) < 2 {
 		return out
 	}
-	low, middle, high := sorted[0], sorted[len(sorted)/2], sorted[len(sorted)-1]
+	low := sorted[0]
+	middle := sorted[len(sorted)/2]
+	high := sorted[len(sorted)-1]
 	place := func(x float64) float64 { return (x/2 - low/2) / (high/2 - low/2) }
 	logPlace := func(x float64) float64 { return (math.Log(x) - math.Log(low)) / (math.Log(high) - math.Log(low)) }
 	if low > 0 && math.Abs(logPlace(middle)-0.5) < math.Abs(place(middle)-0.5) {

@@ -264,11 +264,16 @@ func (c *Conclusion) Compare(values map[int64]float64) {
 func (c *Conclusion) Listed() *Conclusion {
 	short := *c
 	short.Configurations, short.Tradeoffs = c.Configurations[:min(len(c.Configurations), mostListed)], c.Tradeoffs[:min(len(c.Tradeoffs), mostListed)]
-	short.compared, short.rows, short.Parts = nil, nil, nil
+	short.compared = nil
+	short.rows = nil
+	short.Parts = nil
 	// The result may be cached, so its ranking must not hold on to all trials either.
 	p := &short.ranking
 	p.rows, p.parts = nil, nil
-	p.configurations, p.feasible, p.front, p.beforeRace = nil, nil, nil, nil
+	p.configurations = nil
+	p.feasible = nil
+	p.front = nil
+	p.beforeRace = nil
 	for _, part := range c.Parts[:min(len(c.Parts), mostListed)] {
 		short.Parts = append(short.Parts, part.Listed())
 	}
@@ -280,7 +285,8 @@ func (c *Conclusion) varying() []string {
 	file, list := c.file, c.Configurations
 	order := map[string]int{}
 	for i, p := range file.Space.Parameters() {
-		if order[p.Name] = i; p.Distribution == spec.Derived || slices.Contains(c.roles.progress, p.Name) {
+		order[p.Name] = i
+		if p.Distribution == spec.Derived || slices.Contains(c.roles.progress, p.Name) {
 			order[p.Name] = -1
 		}
 	}

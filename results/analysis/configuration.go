@@ -113,7 +113,9 @@ type rankedTrial struct {
 
 // rankConfigurations groups the trials by configuration, ranks the configurations, and fits the noise.
 func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configuration) {
-	place, seeds, stopped := make(map[string]*Configuration, len(rows)), map[string]int{}, map[*Configuration][]*results.Row{}
+	place := make(map[string]*Configuration, len(rows))
+	seeds := map[string]int{}
+	stopped := map[*Configuration][]*results.Row{}
 	keys, transient := make([]string, len(rows)), failedTransiently()
 	for i := range rows {
 		keys[i] = p.roles.key(rows[i].Params)
@@ -396,7 +398,8 @@ func compare(list []*Configuration, goal sweeps.Goal, comparisons, pruned int) {
 		if !leader.survivors {
 			s.BehindCI = NullFloat(gap(s, leader).Half(comparisons))
 		}
-		if s.Rival = !(s.Behind > s.BehindCI); s.Rival {
+		s.Rival = !(s.Behind > s.BehindCI)
+		if s.Rival {
 			candidates++
 		}
 		s.CI = s.interval(1)

@@ -92,7 +92,8 @@ func (c *Conclusion) effects(winner *Configuration) {
 		} else {
 			c.estimate(&e, f, comparisons, winner)
 		}
-		if e.Sentence = c.told(&e); e.Sentence == "" {
+		e.Sentence = c.told(&e)
+		if e.Sentence == "" {
 			c.Unclear = append(c.Unclear, f.Name)
 		}
 		if e.Sentence != "" || e.SettledOn != "" || len(f.Labels) > 1 {
@@ -111,7 +112,8 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Con
 	for a := range f.Labels {
 		for b := range a {
 			if d := f.Difference(a, b); d.significant(comparisons) && math.Abs(d.Value) > math.Abs(largest.Value) {
-				if largest, better, worse = d, a, b; c.Goal.Cost(d.Value) > 0 {
+				largest, better, worse = d, a, b
+				if c.Goal.Cost(d.Value) > 0 {
 					better, worse = b, a
 				}
 			}
@@ -148,7 +150,8 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Con
 	if level := f.Level(v); level >= 0 && level != better && winner.Over == 0 {
 		tuned, candidates := f.Tuned(level, better)
 		ahead := tuned.B.Over == 0 && c.Goal.Cost(tuned.Value) < 0 && tuned.significant(candidates)
-		if e.Interacts = e.Interacts || ahead; ahead || level == worse && e.violating == 0 {
+		e.Interacts = e.Interacts || ahead
+		if ahead || level == worse && e.violating == 0 {
 			e.winner = labelOf(v)
 		}
 	}

@@ -96,7 +96,9 @@ func (n *noise) sum(terms []term) Estimate {
 		}
 		variance, freedom := n.of(t.Configuration)
 		share := t.weight * t.weight / float64(len(t.values))
-		e.Value, e.last, e.N = e.Value+t.weight*float64(t.Mean), e.last+t.weight*t.last, e.N+t.Count
+		e.Value = e.Value + t.weight*float64(t.Mean)
+		e.last = e.last + t.weight*t.last
+		e.N = e.N + t.Count
 		e.variance, welch = e.variance+share*variance, welch+share*variance*share*variance/freedom
 		weights, leverage = weights+t.weight, leverage+share
 	}

@@ -27,7 +27,9 @@ func (c *Conclusion) By(names []string) *Conclusion {
 		return nil
 	}
 	g := *c
-	g.Names, g.Configurations, g.Parts = names, nil, nil
+	g.Names = names
+	g.Configurations = nil
+	g.Parts = nil
 	members := groupBy(c.Configurations, func(s *Configuration) string { return pointKey(s.Params, names...) })
 	others := slices.DeleteFunc(slices.Clone(c.Names), func(name string) bool { return slices.Contains(names, name) })
 	counts, paired := g.match(members, others)
@@ -124,11 +126,16 @@ func (c *Conclusion) Matched() bool { return c.matched }
 func (s *Configuration) join(part *Configuration, counts bool) {
 	s.Trials = append(s.Trials, part.Trials...)
 	s.Missing, s.Redundant = s.Missing+part.Missing, s.Redundant+part.Redundant
-	s.Stopped, s.Diverged, s.Failed, s.Over = s.Stopped+part.Stopped, s.Diverged+part.Diverged, s.Failed+part.Failed, s.Over+part.Over
+	s.Stopped = s.Stopped + part.Stopped
+	s.Diverged = s.Diverged + part.Diverged
+	s.Failed = s.Failed + part.Failed
+	s.Over = s.Over + part.Over
 	if !counts {
 		return
 	}
-	s.Count, s.last, s.survivors = s.Count+part.Count, s.last+part.last, s.survivors || part.survivors
+	s.Count = s.Count + part.Count
+	s.last = s.last + part.last
+	s.survivors = s.survivors || part.survivors
 	s.Time += part.Time * time.Duration(part.Count)
 	s.violation = min(s.violation, part.violation)
 	for name, v := range part.Goals {

@@ -228,7 +228,8 @@ func standardized(trials []costly) []float64 {
 	y := make([]float64, len(trials))
 	var sorted []float64
 	for i, t := range trials {
-		if y[i] = t.cost; isFinite(t.cost) {
+		y[i] = t.cost
+		if isFinite(t.cost) {
 			sorted = append(sorted, t.cost)
 		}
 	}
@@ -258,7 +259,8 @@ func standardized(trials []costly) []float64 {
 	}
 	mean, sd, _ := results.Interval(y)
 	for i := range y {
-		if y[i] -= mean; sd > 0 {
+		y[i] -= mean
+		if sd > 0 {
 			y[i] /= sd
 		}
 	}

@@ -29,7 +29,9 @@ func fitNoise(list []*Configuration, seeds int) *noise {
 	n := &noise{floor: roundingVariance(list)}
 	squares := 0.0
 	for _, s := range list {
-		s.noise, s.squares, s.freedom = n, 0, float64(len(s.values)-1)
+		s.noise = n
+		s.squares = 0
+		s.freedom = float64(len(s.values) - 1)
 		if _, sd, _ := results.Interval(s.values); s.freedom > 0 {
 			s.squares = sd * sd * s.freedom
 		}
@@ -101,7 +103,8 @@ func (n *noise) moderate(list []*Configuration) {
 		squares, freedom = squares+s.squares, freedom+s.freedom
 	}
 	for i, s := range repeated {
-		if s.prior = n.pooled; i < len(better) {
+		s.prior = n.pooled
+		if i < len(better) {
 			s.prior = squares / freedom
 		}
 	}
@@ -125,7 +128,9 @@ func (n *noise) block(list []*Configuration, seeds int) {
 		return
 	}
 	// These are the normal equations of the shifts after the means are eliminated. Adding 1 to each entry makes the shifts sum to zero.
-	normal, totals, sizes := make([]float64, seeds*seeds), make([]float64, seeds), make([]float64, seeds)
+	normal := make([]float64, seeds*seeds)
+	totals := make([]float64, seeds)
+	sizes := make([]float64, seeds)
 	for i := range normal {
 		normal[i] = 1
 	}
@@ -158,7 +163,9 @@ func (n *noise) block(list []*Configuration, seeds int) {
 			return
 		}
 	}
-	n.blocks, n.pooled, n.freedom = b, residual, freedom
+	n.blocks = b
+	n.pooled = residual
+	n.freedom = freedom
 	all := 0.0
 	for _, s := range list {
 		shift, count := 0.0, float64(len(s.seeds))

@@ -303,7 +303,9 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 	if c.Adaptive && len(all) > 2 && slices.IndexFunc(c.compared, isInside) >= 3 {
 		return true
 	}
-	previous, enough, near := c.compared[0], 3, 0.25
+	previous := c.compared[0]
+	enough := 3
+	near := 0.25
 	if c.Compared() != nil { // a missed edge makes a comparison unfair, and each value has few trials
 		enough, near = 2, max(near, all[len(all)/3])
 	}
@@ -318,7 +320,8 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 			if len(best) > 0 && s.Mean == previous.Mean {
 				return false
 			}
-			if best, previous = append(best, d), s; len(best) == enough {
+			best, previous = append(best, d), s
+			if len(best) == enough {
 				break
 			}
 		}

@@ -82,7 +82,8 @@ func (c *Conclusion) resultTrials() (trials []int64, survivors bool) {
 		return c.Configurations[0].inMean, c.Configurations[0].survivors
 	}
 	for _, run := range runs {
-		if survivors = survivors || run.diverged; !math.IsNaN(run.mean) {
+		survivors = survivors || run.diverged
+		if !math.IsNaN(run.mean) {
 			for _, row := range run.rows {
 				trials = append(trials, row.Index)
 			}
@@ -153,7 +154,8 @@ func (c *Conclusion) listOthers() {
 		e := c.estimateOf(name)
 		o := OtherMetric{Metric: name, Label: c.namer.called(name), Mean: NullFloat(e.Value), CI: NullFloat(e.Half(1)), Count: e.N, Of: len(c.reported.trials)}
 		o.Kind, o.OnTest = c.Catalog.Kind(name), c.Catalog.Info(name).OnTest || sweeps.IsTestScore(name)
-		if o.Text = MeanText(e.Value, e.Half(1)); o.Count < o.Of {
+		o.Text = MeanText(e.Value, e.Half(1))
+		if o.Count < o.Of {
 			o.Text += fmt.Sprintf(" (%d of %d trials)", o.Count, o.Of)
 		}
 		c.Others = append(c.Others, o)
@@ -229,7 +231,8 @@ func (c *Conclusion) OtherLines() (lines []string) {
 // no rows if there are no other metrics.
 func (c *Conclusion) OtherCells() (head []string, rows [][]string, caption string) {
 	names := c.OtherNames()
-	if names = names[:min(len(names), 2*mostOthers)]; len(names) == 0 {
+	names = names[:min(len(names), 2*mostOthers)]
+	if len(names) == 0 {
 		return nil, nil, ""
 	}
 	head = []string{"winner"}
@@ -293,8 +296,14 @@ func TableOf(metric string, goal sweeps.Goal, names []string, summaries []*Concl
 	t.metric, t.unit, t.other, t.Caption = first.namer.called(metric), first.namer.labels[metric].Unit, true, othersCaption(winners, first.namer.called(metric))
 	var measured []measuredRow
 	for i, w := range winners {
-		r, e, unknown := &t.Rows[i], w.estimateOf(metric), NullFloat(math.NaN())
-		r.Mean, r.CI, r.Difference, r.DifferenceCI, r.Notes = unknown, unknown, unknown, unknown, nil
+		r := &t.Rows[i]
+		e := w.estimateOf(metric)
+		unknown := NullFloat(math.NaN())
+		r.Mean = unknown
+		r.CI = unknown
+		r.Difference = unknown
+		r.DifferenceCI = unknown
+		r.Notes = nil
 		switch of := len(w.reported.trials); {
 		case r.Verdict == PartInfeasible:
 			r.Notes = []string{"violates a constraint"}

@@ -36,11 +36,14 @@ func (c *Conclusion) concludeParts() {
 
 // joinParts collects the results of the parts.
 func (c *Conclusion) joinParts() {
-	c.Configurations, c.Tradeoffs, c.compared = nil, nil, nil
+	c.Configurations = nil
+	c.Tradeoffs = nil
+	c.compared = nil
 	for _, part := range c.Parts {
 		for _, s := range part.Configurations {
 			copied := *s // the copy's name includes the separate parameters
-			if c.Configurations = append(c.Configurations, &copied); slices.Contains(part.Tradeoffs, s) {
+			c.Configurations = append(c.Configurations, &copied)
+			if slices.Contains(part.Tradeoffs, s) {
 				c.Tradeoffs = append(c.Tradeoffs, &copied)
 			}
 		}

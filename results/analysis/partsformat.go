@@ -62,7 +62,8 @@ func (t *PartsTable) layout(bold, matrix bool) []results.TextColumn {
 		for i := range t.Rows {
 			column.Cells = append(column.Cells, tabular.Clean(cell(i, &t.Rows[i])))
 		}
-		if column.Head = tabular.Clean(column.Head); strings.Join(column.Cells, "") != "" {
+		column.Head = tabular.Clean(column.Head)
+		if strings.Join(column.Cells, "") != "" {
 			columns = append(columns, results.TextColumn{Column: column})
 		}
 	}
@@ -124,12 +125,16 @@ func (t *PartsTable) matrix(bold bool) []results.TextColumn {
 			column.Head += " (" + tabular.Clean(t.unit) + ")"
 		}
 		for _, method := range methods {
-			cell, marks, leads := emptyCell, "", false
+			cell := emptyCell
+			marks := ""
+			leads := false
 			at := slices.IndexFunc(rows, func(r PartRow) bool { return key(r) == key(method[0]) })
 			if at >= 0 && isFinite(float64(rows[at].Mean)) && rows[at].Verdict != PartInfeasible {
 				cell, marks, leads = means[at], rows[at].marks(bold), rows[at].leads()
 			}
-			column.Cells, column.Marks, column.Bold = append(column.Cells, cell), append(column.Marks, marks), append(column.Bold, leads)
+			column.Cells = append(column.Cells, cell)
+			column.Marks = append(column.Marks, marks)
+			column.Bold = append(column.Bold, leads)
 		}
 		columns = append(columns, column)
 	}

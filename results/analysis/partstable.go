@@ -96,7 +96,10 @@ func (c *Conclusion) tabulate() *PartsTable {
 			Configurations: found.configurations, Caveats: found.caveats, Notes: part.rowNotes(), Others: part.Others,
 		}
 		if s := found.configuration; s != nil {
-			row.Configuration, row.Params, row.BestTrial, row.tuned = part.name(s), s.Params, s.BestTrial, part.Names
+			row.Configuration = part.name(s)
+			row.Params = s.Params
+			row.BestTrial = s.BestTrial
+			row.tuned = part.Names
 		}
 		t.Rows = append(t.Rows, row)
 	}

@@ -92,7 +92,9 @@ func (r Ranking) TargetReached() string {
 	if reached == nil {
 		return ""
 	}
-	s, metric, target := reached[0], r.whole.metric, *r.whole.file.Target
+	s := reached[0]
+	metric := r.whole.metric
+	target := *r.whole.file.Target
 	switch {
 	case len(reached) > 1:
 		return fmt.Sprintf("every value of %s reached the target, %s %g", strings.Join(r.whole.roles.partNames(), ", "), metric, target)

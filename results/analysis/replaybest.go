@@ -26,7 +26,8 @@ func (r *Replay) nameBest(file *spec.Spec, curves []Reported, cut map[int64]swee
 	}
 	for i := range r.Stopped {
 		s := &r.Stopped[i]
-		if s.Scored = *scored(rowAt(ran, s.Index)); !isFinite(s.Value) { // it has no result, and JSON has no NaN
+		s.Scored = *scored(rowAt(ran, s.Index))
+		if !isFinite(s.Value) { // it has no result, and JSON has no NaN
 			s.Value = cut[s.Index].Value
 		}
 	}
@@ -59,7 +60,9 @@ func (c Reported) stoppedAt(file *spec.Spec, last sweeps.Point) *sweeps.Trial {
 			summary = summary.Add(p)
 		}
 	}
-	t.State, t.Outcome, t.Metrics = sweeps.TrialFinished, sweeps.Outcome{Class: sweeps.ClassStopped}, map[string]sweeps.Summary{}
+	t.State = sweeps.TrialFinished
+	t.Outcome = sweeps.Outcome{Class: sweeps.ClassStopped}
+	t.Metrics = map[string]sweeps.Summary{}
 	maps.Copy(t.Metrics, c.Trial.Metrics)
 	t.Metrics[metric] = file.Counting(metric).Apply(summary, points)
 	return &t

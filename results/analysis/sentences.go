@@ -21,7 +21,8 @@ func (c *Conclusion) say() {
 	c.lead, c.remarks, c.Notes = said[0], said[1:], c.notes()
 	own := slices.Clone(c.Notes)
 	c.Notes = append(c.Notes, c.partNotes()...)
-	if c.Moving = c.convergenceWarning(); c.Moving != "" {
+	c.Moving = c.convergenceWarning()
+	if c.Moving != "" {
 		c.Notes, own = append(c.Notes, c.Moving), append(own, c.Moving)
 	}
 	if len(c.Parts) > 0 {
@@ -55,7 +56,8 @@ func (c *Conclusion) name(s *Configuration) string {
 // setNames sets a configuration's label and its released name.
 func (c *Conclusion) setNames(s *Configuration) {
 	s.Label = c.name(s)
-	if s.Name = s.Label; !c.usesDefaults(s) {
+	s.Name = s.Label
+	if !c.usesDefaults(s) {
 		s.Name = c.namer.releasedName(s.Params, c.Names)
 	}
 }

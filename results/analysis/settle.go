@@ -114,7 +114,8 @@ func (r *race) decide() {
 	}
 	field = r.eligible(field, spec.Planned, spec.Race)
 	r.ranked = r.rank(field, r.evidence()...)
-	if r.stuck = r.obstacle(); r.stuck != noObstacle {
+	r.stuck = r.obstacle()
+	if r.stuck != noObstacle {
 		return
 	}
 	if r.file.SettlesFinalists() {

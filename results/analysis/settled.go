@@ -67,7 +67,9 @@ func (p *partRanking) adoptRace() {
 	}
 	for _, s := range uncompared {
 		s.Behind = NullFloat(p.goal.Cost(float64(s.Mean)) - p.goal.Cost(float64(p.feasible[0].Mean)))
-		s.BehindCI, s.Rival, s.leader = NullFloat(math.NaN()), false, false
+		s.BehindCI = NullFloat(math.NaN())
+		s.Rival = false
+		s.leader = false
 	}
 	p.configurations = slices.Concat(p.feasible, rest)
 	for _, s := range p.configurations { // those outside the race are not compared

@@ -52,7 +52,8 @@ func (c *Conclusion) estimateSaving() *Saving {
 		for i := range finished {
 			r := &finished[i]
 			reached := float64(max(r.Reached, 1))
-			if spent += reached; r.Stopped() {
+			spent += reached
+			if r.Stopped() {
 				name, length := lengthOf(r)
 				reached = max(reached, typical[name]*length)
 			}
@@ -142,7 +143,8 @@ func (c *Conclusion) earlyRanks(values map[int64]float64) (list []ranked) {
 		if s.Count > 0 && !c.Short {
 			r.final = c.Goal.Cost(float64(s.Mean))
 		}
-		if r.early /= n; n > 0 {
+		r.early /= n
+		if n > 0 {
 			list = append(list, r)
 		}
 	}

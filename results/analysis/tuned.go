@@ -40,7 +40,8 @@ func (c *Conclusion) problems() [][]*Conclusion {
 func (c *Conclusion) ofSeeds(runs []*seedRun, numbers map[string]int) *Configuration {
 	s := &Configuration{}
 	for _, run := range runs {
-		if s.survivors = s.survivors || run.diverged; math.IsNaN(run.mean) {
+		s.survivors = s.survivors || run.diverged
+		if math.IsNaN(run.mean) {
 			continue
 		}
 		if _, known := numbers[run.key]; !known {
@@ -76,7 +77,9 @@ func measureTuned(parts []*Conclusion) {
 			continue
 		}
 		measured := part.ranking.freshResult()
-		t.fresh, t.mean, t.half = part.ofSeeds(runs, numbers), float64(measured.Mean), float64(measured.CI)
+		t.fresh = part.ofSeeds(runs, numbers)
+		t.mean = float64(measured.Mean)
+		t.half = float64(measured.CI)
 		all, fresh = append(all, part.ofSeeds(part.ranking.race.ranked[0].in(append(part.ranking.race.evidence(), spec.Fresh)...), numbers)), append(fresh, t.fresh)
 	}
 	if len(all) == 0 {

@@ -28,7 +28,8 @@ func (c *Conclusion) TunedFactor(name string, feasible bool) *Factor {
 		v, _ := part.rows[0].Params.Get(name)
 		f.Low, f.Labels, f.levels = append(f.Low, v), append(f.Labels, labelOf(c.namer.shortened(v))), append(f.levels, []*Configuration{part.tuned.configuration})
 	}
-	if f.high = f.Low; len(slices.CompactFunc(slices.Clone(f.Low), func(a, b any) bool { return results.CompareValues(a, b) == 0 })) < len(f.Low) {
+	f.high = f.Low
+	if len(slices.CompactFunc(slices.Clone(f.Low), func(a, b any) bool { return results.CompareValues(a, b) == 0 })) < len(f.Low) {
 		return nil // the parameter follows a compared one, and does not identify its values
 	}
 	return f

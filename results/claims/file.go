@@ -19,7 +19,8 @@ func Parse(source []byte, name string, sweep *spec.Spec, rows []results.Row) (*s
 	alone := len(keys) == 1 && string(keys[0][1]) == "claims"
 	var names, derived []string
 	for _, p := range sweep.Space.Parameters() {
-		if names = append(names, p.Name); p.Distribution == spec.Derived {
+		names = append(names, p.Name)
+		if p.Distribution == spec.Derived {
 			derived = append(derived, p.Name)
 		}
 	}

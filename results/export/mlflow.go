@@ -149,7 +149,8 @@ func (m *MLflow) runs(ctx context.Context, experiment, sweep string) (map[string
 			}
 			found[tags[tagTrial]] = mlflowRun{run.Info.ID, tags[tagAttempt], run.Info.Status != "RUNNING"}
 		}
-		if token = page.Next; token == "" {
+		token = page.Next
+		if token == "" {
 			return found, nil
 		}
 	}

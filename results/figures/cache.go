@@ -41,7 +41,8 @@ func remember[T any](known map[string]T, names []string, compute func() T) T {
 	key := fmt.Sprintf("%q", names)
 	v, has := known[key]
 	if !has {
-		if v = compute(); known != nil {
+		v = compute()
+		if known != nil {
 			known[key] = v
 		}
 	}

@@ -188,7 +188,8 @@ func (d Data) means(by ...string) []*analysis.Configuration {
 	if d.Metric != answer.Metric {
 		answer = analysis.ConcludeFor(d.Metric, d.File, d.Rows)
 	}
-	if answer = answer.By(by); answer == nil { // no trial has the parameter
+	answer = answer.By(by)
+	if answer == nil { // no trial has the parameter
 		return nil
 	}
 	return answer.Configurations
@@ -231,7 +232,8 @@ func (d Data) distinct(name string) []any {
 		var key []byte
 		for i := range d.Rows {
 			v, ok := d.Rows[i].Params.Get(name)
-			if key = sweeps.AppendPoint(key[:0], v); ok && !seen[string(key)] {
+			key = sweeps.AppendPoint(key[:0], v)
+			if ok && !seen[string(key)] {
 				seen[string(key)] = true
 				values = append(values, v)
 			}
@@ -315,7 +317,9 @@ func (d Data) logarithmic(name string) bool {
 
 // geometric reports whether ascending numbers span about a decade, and are more evenly spaced on a logarithmic scale.
 func geometric(numbers []float64) bool {
-	low, high, half := numbers[0], numbers[len(numbers)-1], numbers[len(numbers)/2]
+	low := numbers[0]
+	high := numbers[len(numbers)-1]
+	half := numbers[len(numbers)/2]
 	if len(numbers)%2 == 0 {
 		half = numbers[len(numbers)/2-1]/2 + half/2
 	}

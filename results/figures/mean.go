@@ -40,7 +40,8 @@ func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, po
 			steps = append(steps, p.X)
 		}
 	}
-	if m.Trials, m.Settings = len(rows), len(settings); m.Trials == 1 {
+	m.Trials, m.Settings = len(rows), len(settings)
+	if m.Trials == 1 {
 		m.Points = points[rows[0].Index]
 		return m
 	}

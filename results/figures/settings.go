@@ -88,7 +88,9 @@ func (d Data) Front() (Figure, error) {
 	point := func(s *analysis.Configuration) plot.Point {
 		return plot.Point{X: float64(s.Goals[x.Name]), Y: float64(s.Goals[y.Name])}
 	}
-	dots, front, steps := plot.Series{Label: "dominated", Hue: 2, Style: 1}, plot.Series{Hue: 1}, plot.Series{Label: "Pareto front", Hue: 1, Line: true}
+	dots := plot.Series{Label: "dominated", Hue: 2, Style: 1}
+	front := plot.Series{Hue: 1}
+	steps := plot.Series{Label: "Pareto front", Hue: 1, Line: true}
 	infeasible := plot.Series{Label: "violates a constraint", Hue: 3, Style: 2}
 	for _, s := range answer.Configurations {
 		switch {

@@ -50,7 +50,8 @@ func (t *table) results(columns []column, of column) (found []result) {
 		if !ok || len(r.curve) == 0 || states >= 0 && textOf(row[states]) != string(sweeps.TrialFinished) {
 			continue
 		}
-		if r.last = last; top >= 0 {
+		r.last = last
+		if top >= 0 {
 			r.best, r.hasBest = number(row[top])
 		}
 		found = append(found, r)

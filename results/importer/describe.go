@@ -97,7 +97,10 @@ const mostTried = 64 << 10
 // always has a list.
 func tried(trials []sweeps.ImportedTrial, name string, grid bool) string {
 	var values []any
-	seen, had, numbers, whole := map[string]bool{}, 0, true, true
+	seen := map[string]bool{}
+	had := 0
+	numbers := true
+	whole := true
 	for _, t := range trials {
 		v, has := t.Params[name]
 		if !has {
@@ -139,7 +142,8 @@ func tried(trials []sweeps.ImportedTrial, name string, grid bool) string {
 	size, rest := 0, ""
 	for i, v := range values {
 		text := inYAML(v)
-		if size += len(text); size > mostTried && i > 0 {
+		size += len(text)
+		if size > mostTried && i > 0 {
 			rest = fmt.Sprintf("  # and %d others", len(values)-i)
 			break
 		}

@@ -31,7 +31,8 @@ func fromFolder(dir string) (*table, error) {
 	}
 	for _, where := range []string{"*/meta.yaml", "*/*/meta.yaml", "mlruns/*/*/meta.yaml"} {
 		files, _ := filepath.Glob(filepath.Join(dir, where))
-		if files = slices.DeleteFunc(files, func(f string) bool { return metaOf(f)["run_id"] == "" }); len(files) > 0 {
+		files = slices.DeleteFunc(files, func(f string) bool { return metaOf(f)["run_id"] == "" })
+		if len(files) > 0 {
 			return fromMLflow(files)
 		}
 	}
@@ -60,7 +61,8 @@ func fromExport(dir, ending string) (*table, error) {
 	}
 	var places [5]int
 	for i, name := range []string{"index", "metric", "step", "value", "time"} {
-		if places[i] = slices.Index(series.names, name); places[i] < 0 {
+		places[i] = slices.Index(series.names, name)
+		if places[i] < 0 {
 			return nil, fmt.Errorf("series%s has no column %s", ending, name)
 		}
 	}

@@ -72,7 +72,8 @@ func bareNumbers(text string) string {
 			outside = rest[:quote]
 		}
 		b.WriteString(quoteBare.Replace(outside))
-		if rest = rest[len(outside):]; rest == "" {
+		rest = rest[len(outside):]
+		if rest == "" {
 			break
 		}
 		end := 1

@@ -221,7 +221,8 @@ func (o Options) choose(t *table, columns []column) (metrics []string, err error
 		for _, said := range choice.names {
 			i := find(t, columns, said, choice.role)
 			if name, from, ok := strings.Cut(said, "="); i < 0 && ok {
-				if i = find(t, columns, from, choice.role); i >= 0 {
+				i = find(t, columns, from, choice.role)
+				if i >= 0 {
 					columns[i].name = name
 				}
 			}

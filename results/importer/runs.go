@@ -66,7 +66,9 @@ func (o Options) runs(t *table) (*Found, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, states, open := &Found{Notes: t.warnings}, slices.IndexFunc(columns, func(c column) bool { return c.role == state }), 0
+	f := &Found{Notes: t.warnings}
+	states := slices.IndexFunc(columns, func(c column) bool { return c.role == state })
+	open := 0
 	words := t.words()
 	var rows []int // of the trials
 	for i, row := range t.rows {
@@ -112,7 +114,8 @@ func (o Options) runs(t *table) (*Found, error) {
 	f.countings, notes = t.countings(columns)
 	f.Notes = append(f.Notes, notes...)
 	f.name()
-	if f.rules = t.rankingRules(columns, f); len(f.rules.Goals) > 0 && len(o.Metrics) == 0 && o.Goal == "" {
+	f.rules = t.rankingRules(columns, f)
+	if len(f.rules.Goals) > 0 && len(o.Metrics) == 0 && o.Goal == "" {
 		f.Objective = sweeps.Objective{Name: f.rules.Goals[0].Metric, Goal: f.rules.Goals[0].Goal}
 		return f, nil
 	}

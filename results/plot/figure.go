@@ -173,7 +173,10 @@ func (f Figure) drawSeries(c *canvas, i int, s Series, x, y *scale) int {
 		default:
 			c.dot(px, py, i)
 		}
-		fromX, fromY, joined, last = px, py, true, py/4
+		fromX = px
+		fromY = py
+		joined = true
+		last = py / 4
 	}
 	return last
 }

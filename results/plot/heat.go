@@ -27,7 +27,9 @@ func (h HeatMap) limits() (low, high float64, some bool) {
 	for _, row := range h.Values {
 		for _, v := range row {
 			if !math.IsNaN(v) && !math.IsInf(v, 0) {
-				low, high, some = min(low, v), max(high, v), true
+				low = min(low, v)
+				high = max(high, v)
+				some = true
 			}
 		}
 	}

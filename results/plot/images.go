@@ -58,7 +58,8 @@ func (f Images) top(p *page, column vg.Length) vg.Length {
 
 // columns returns the width of the row names, the start of the first column, and the width of a column.
 func (f Images) columns(p *page, width vg.Length) (left, from, column vg.Length) {
-	if left = f.left(p, width); left > 0 {
+	left = f.left(p, width)
+	if left > 0 {
 		from = left + p.font*0.8
 	}
 	return left, from, (width-from+gap)/vg.Length(max(len(f.Columns), 1)) - gap

@@ -284,7 +284,8 @@ func shortenRows[Width any](labels []string, width Width, cut func(string, Width
 func beginning(s string) string {
 	n := 0
 	for i := range s {
-		if n++; n > mostMeasured {
+		n++
+		if n > mostMeasured {
 			return s[:i]
 		}
 	}

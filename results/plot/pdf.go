@@ -67,7 +67,9 @@ func (c *pdfCanvas) SetColor(clr color.Color) {
 		clr = color.Black
 	}
 	n := color.NRGBAModel.Convert(clr).(color.NRGBA)
-	r, g, b := int(n.R), int(n.G), int(n.B)
+	r := int(n.R)
+	g := int(n.G)
+	b := int(n.B)
 	c.doc.SetFillColor(r, g, b)
 	c.doc.SetDrawColor(r, g, b)
 	c.doc.SetTextColor(r, g, b)

@@ -51,7 +51,8 @@ func (s *scale) fit(cells int, room func(label string) int) {
 		s.low, s.high = -0.5, float64(len(s.Names))-0.5
 		beside := room("") < room("0") // else they stand above each other, and have the same room
 		for i, name := range s.Names {
-			if name = tabular.Clean(name); beside {
+			name = tabular.Clean(name)
+			if beside {
 				name = tabular.Shorten(name, max(cells/len(s.Names)-1, 1))
 			}
 			s.ticks = append(s.ticks, tick{s.place(float64(i)), name})

@@ -12,7 +12,9 @@ const levels = "▁▂▃▄▅▆▇█"
 // number. The line is empty for fewer than two points.
 func Spark(points []Point, width int) string {
 	low, high := math.Inf(1), math.Inf(-1)
-	first, last, some := math.Inf(1), math.Inf(-1), 0
+	first := math.Inf(1)
+	last := math.Inf(-1)
+	some := 0
 	finite := func(p Point) bool { return !math.IsNaN(p.Y) && !math.IsInf(p.Y, 0) }
 	for _, p := range points {
 		first, last = min(first, p.X), max(last, p.X)

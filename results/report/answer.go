@@ -92,7 +92,8 @@ func (s *Sweep) effects() []string {
 // conclude computes the summary, and reads the curves that decide it.
 func (s *Sweep) conclude() error {
 	s.found = analysis.Conclude(s.File, s.Rows)
-	if s.found.Catalog = s.Catalog; s.Selected != nil {
+	s.found.Catalog = s.Catalog
+	if s.Selected != nil {
 		if err := s.found.AddOthers(s.Selected); err != nil {
 			return err
 		}

@@ -51,7 +51,8 @@ func (t *tally) add(name string) {
 	if t.count == nil {
 		t.count = map[string]int{}
 	}
-	if t.count[name]++; t.count[name] == 1 {
+	t.count[name]++
+	if t.count[name] == 1 {
 		t.names = append(t.names, name)
 	}
 }

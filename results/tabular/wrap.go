@@ -49,8 +49,11 @@ func Wrap(line string, width int) []string {
 		if len(space) < 2 && !slices.Contains(entry, word) {
 			word = word[:wordEnd(word)]
 		}
-		if rest = rest[len(space)+len(word):]; !first && word != "" && Width(current+space+word) > width {
-			lines, current, space = append(lines, current), indent, ""
+		rest = rest[len(space)+len(word):]
+		if !first && word != "" && Width(current+space+word) > width {
+			lines = append(lines, current)
+			current = indent
+			space = ""
 		}
 		current += space + word
 	}
@@ -82,7 +85,8 @@ func enclosed(text string) int {
 	for i, depth := 1, 1; opens && i < len(text); i++ {
 		switch text[i] {
 		case end:
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return i
 			}
 		case text[0]:

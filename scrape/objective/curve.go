@@ -16,7 +16,8 @@ func withoutFinals(metric string, goal sweeps.Goal, trials []Trial) (longest scr
 		t := &trials[i]
 		_, sources := read([]string{metric}, goal, *t)
 		source := sources[metric]
-		if t.training = t.Text; source.Values > longest.Values {
+		t.training = t.Text
+		if source.Values > longest.Values {
 			longest = source
 		}
 		for _, f := range slices.Backward(source.Finals(metric)) {

@@ -54,11 +54,18 @@ type series struct {
 }
 
 func (s *series) add(v float64, line int) {
-	if s.n++; s.n == 1 {
-		s.min, s.max, s.last, s.rises, s.falls = v, v, v, true, true
+	s.n++
+	if s.n == 1 {
+		s.min = v
+		s.max = v
+		s.last = v
+		s.rises = true
+		s.falls = true
 	}
 	s.rises, s.falls = s.rises && v >= s.last, s.falls && v <= s.last
-	s.last, s.at, s.sum = v, line, s.sum+v
+	s.last = v
+	s.at = line
+	s.sum = s.sum + v
 	if !math.IsNaN(v) {
 		s.min, s.max = min(s.min, v), max(s.max, v)
 	}
@@ -199,7 +206,8 @@ func scattered(words []string, ts []token) int {
 	i := 0
 	for at, t := range ts {
 		if t.text == words[i] {
-			if i++; i == len(words) {
+			i++
+			if i == len(words) {
 				return at
 			}
 		}
@@ -295,7 +303,9 @@ func (s *scanner) around(from, to int, how spelling) (found bool) {
 			each = append(each, dataIn(ts[i:i+1]))
 		}
 	}
-	between, own, near := "", false, false
+	between := ""
+	own := false
+	near := false
 	listed, _ := scrape.InSlashes(s.text, ts[from].start, ts[to-1].end)
 	behind := s.text[ts[to-1].end:]
 	ends := scrape.NumberBefore(s.text, ts[from].start, ts[to-1].end) >= 0 ||
@@ -305,7 +315,8 @@ func (s *scanner) around(from, to int, how spelling) (found bool) {
 		t := ts[i]
 		if !t.number {
 			if d := dataIn(ts[i : i+1]); d != 0 && (of == 0 || slot > 0 || i == to || dataIn(ts[i-1:i]) != 0) { // MSE train: 0.03, test: 0.12
-				if of = d; slot == 0 {
+				of = d
+				if slot == 0 {
 					each = append(each, d)
 				}
 				continue
@@ -329,7 +340,9 @@ func (s *scanner) around(from, to int, how spelling) (found bool) {
 		}
 		k.foreign = own || slot == 1 && ends || s.other || listed > 0 && (t.end <= listed || t.start > listed+1)
 		s.keep(k, i, from, to)
-		found, between, own = true, "", false
+		found = true
+		between = ""
+		own = false
 	}
 	if before := slices.IndexFunc(ts[:from], func(t token) bool { return t.number }); from > 0 && ts[from-1].number {
 		next := to

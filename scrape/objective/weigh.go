@@ -73,7 +73,10 @@ func (s *series) with(o *series) *series {
 	}
 	sum := *s
 	sum.n, sum.sum = s.n+o.n, s.sum+o.sum
-	sum.min, sum.max, sum.rises, sum.falls = min(s.min, o.min), max(s.max, o.max), false, false
+	sum.min = min(s.min, o.min)
+	sum.max = max(s.max, o.max)
+	sum.rises = false
+	sum.falls = false
 	if o.at > s.at {
 		sum.last, sum.at = o.last, o.at
 	}
@@ -140,10 +143,12 @@ func newReading(of []*series, goal sweeps.Goal, repeated bool) *reading {
 		if s == nil {
 			continue
 		}
-		if r.bests[i] = s.min; goal == sweeps.Maximize {
+		r.bests[i] = s.min
+		if goal == sweeps.Maximize {
 			r.bests[i] = s.max
 		}
-		if have++; r.from == nil {
+		have++
+		if r.from == nil {
 			r.from = s
 		}
 		counts = counts && s.n > 2 && (goal == sweeps.Maximize && s.falls || goal != sweeps.Maximize && s.rises)
@@ -164,7 +169,8 @@ func newReading(of []*series, goal sweeps.Goal, repeated bool) *reading {
 				r.values = append(r.values, r.bests[i])
 			}
 		}
-		if r.winner = winners(r.values, goal); r.winner != "" || r.last || r.mean {
+		r.winner = winners(r.values, goal)
+		if r.winner != "" || r.last || r.mean {
 			return r
 		}
 	}
@@ -172,7 +178,9 @@ func newReading(of []*series, goal sweeps.Goal, repeated bool) *reading {
 
 // winners returns the indices of the best values, as the runes of a text; empty if all values are equal.
 func winners(values []float64, goal sweeps.Goal) string {
-	best, out, all := math.NaN(), []rune(nil), 0
+	best := math.NaN()
+	out := []rune(nil)
+	all := 0
 	for i, v := range values {
 		switch {
 		case v != v:
@@ -327,7 +335,8 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 		// Beside a curve, a line that finds more than its candidate would mix training, validation and test scores.
 		if r, values := o.best.show(trials, goal, isCurve); values != nil && len(list) < most {
 			r.Chance = o.chance
-			if r.Recorded = has && proportional(values, recorded); r.Recorded && now != "" {
+			r.Recorded = has && proportional(values, recorded)
+			if r.Recorded && now != "" {
 				r.Value = recorded[[]rune(now)[0]]
 			}
 			list = append(list, r)
@@ -478,7 +487,8 @@ func (s *series) parts() (list []string) {
 				continue
 			}
 			b.WriteString(s.line[start:t.start])
-			if start = t.end; t.start == s.value {
+			start = t.end
+			if t.start == s.value {
 				b.WriteString("{}")
 			} else {
 				b.WriteString("#")

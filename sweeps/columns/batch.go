@@ -135,7 +135,8 @@ func (b *Batch) Indices() ([]int64, error) {
 	}
 	list := make([]int64, b.rows)
 	for i := range list {
-		if list[i] = b.first + int64(i); c != nil {
+		list[i] = b.first + int64(i)
+		if c != nil {
 			list[i], _ = c.Int(i)
 		}
 	}

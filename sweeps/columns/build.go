@@ -236,7 +236,9 @@ func (b *Builder) AppendBatch(to []byte) []byte {
 			h := Head{Key: e.key, at: int64(len(values))}
 			switch {
 			case i == fieldTrial:
-				h.form, h.Present, h.Distinct = texts, rows, min(rows, 2)
+				h.form = texts
+				h.Present = rows
+				h.Distinct = min(rows, 2)
 				values = packTexts(&h, values, e)
 			case i < fieldState:
 				h.form = ints

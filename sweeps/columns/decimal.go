@@ -18,7 +18,9 @@ var fives = func() (p [28]uint64) {
 // usual form of floats: with a point, without an exponent, and with digits that fit in 64 bits. For anything else the
 // length is 0.
 func decimal(p []byte) (f float64, n int) {
-	digits, point, negative := uint64(0), -1, len(p) > 0 && p[0] == '-'
+	digits := uint64(0)
+	point := -1
+	negative := len(p) > 0 && p[0] == '-'
 	if negative {
 		n = 1
 	}

@@ -175,14 +175,21 @@ func (e *entry) widen() {
 			e.number(i+1, numbers[code-1])
 		}
 	}
-	e.codes, e.tokens, e.shorts = e.codes[:0], e.tokens[:1], e.shorts[:0]
+	e.codes = e.codes[:0]
+	e.tokens = e.tokens[:1]
+	e.shorts = e.shorts[:0]
 	clear(e.known)
 }
 
 // narrow replaces the numbers by tokens again, because a value of another kind came.
 func (e *entry) narrow() {
 	numbers, kind := e.numbers, e.wide
-	e.codes, e.tokens, e.shorts, e.numbers, e.wide, e.mixed = e.codes[:0], e.tokens[:0], e.shorts[:0], nil, 0, true
+	e.codes = e.codes[:0]
+	e.tokens = e.tokens[:0]
+	e.shorts = e.shorts[:0]
+	e.numbers = nil
+	e.wide = 0
+	e.mixed = true
 	for i, n := range numbers {
 		if n != noneOf(kind) {
 			var v any = n
@@ -205,7 +212,12 @@ func (e *entry) first() int {
 
 // reset removes the trials and keeps the memory.
 func (e *entry) reset() {
-	e.codes, e.tokens, e.shorts, e.numbers, e.texts, e.ends = e.codes[:0], e.tokens[:0], e.shorts[:0], e.numbers[:0], e.texts[:0], e.ends[:0]
+	e.codes = e.codes[:0]
+	e.tokens = e.tokens[:0]
+	e.shorts = e.shorts[:0]
+	e.numbers = e.numbers[:0]
+	e.texts = e.texts[:0]
+	e.ends = e.ends[:0]
 	e.wide, e.mixed = 0, false
 	clear(e.known)
 }

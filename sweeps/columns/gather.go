@@ -110,7 +110,8 @@ func (g *gatherer) put(like Head, pack func(h *Head, to []byte, from, end int) [
 		p := &g.parts[i]
 		h := like
 		h.at = int64(len(p.values))
-		if p.values = pack(&h, p.values, p.from, p.to); h.Present > 0 {
+		p.values = pack(&h, p.values, p.from, p.to)
+		if h.Present > 0 {
 			h.size = int64(len(p.values)) - h.at
 			p.out.heads = append(p.out.heads, h)
 		}
@@ -221,7 +222,9 @@ func (g *gatherer) texts(h Head) error {
 			e.texts = append(e.texts, text...)
 			e.ends = append(e.ends, uint32(len(e.texts)))
 		}
-		h.form, h.Present, h.Distinct = texts, end-from, 2
+		h.form = texts
+		h.Present = end - from
+		h.Distinct = 2
 		return packTexts(h, to, e)
 	})
 	return err

@@ -17,7 +17,8 @@ func floatBits(f float64) uint64 {
 
 // packNumbers writes integers or floats. It writes nothing if no trial has a number.
 func packNumbers(h *Head, to []byte, all []int64, is form) []byte {
-	if h.form = is; is == ints {
+	h.form = is
+	if is == ints {
 		return packInts(h, to, all, noTime)
 	}
 	for _, n := range all {
@@ -25,7 +26,8 @@ func packNumbers(h *Head, to []byte, all []int64, is form) []byte {
 			h.Present++
 		}
 	}
-	if h.Distinct = min(h.Present, 2); h.Present == 0 {
+	h.Distinct = min(h.Present, 2)
+	if h.Present == 0 {
 		return to
 	}
 	return packFloats(h, to, all)
@@ -68,7 +70,8 @@ func packInts(h *Head, to []byte, all []int64, none int64) []byte {
 		h.Distinct = 2
 	}
 	h.base = uint64(low) - 1
-	if h.width = widthOf(uint64(high)-h.base, h.Present == len(all) && low == high); h.width == 0 {
+	h.width = widthOf(uint64(high)-h.base, h.Present == len(all) && low == high)
+	if h.width == 0 {
 		return to
 	}
 	to = slices.Grow(to, int(h.width)*len(all))

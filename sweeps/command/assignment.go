@@ -31,7 +31,8 @@ func KeepEnvVar(name string) (string, bool) { return "${envvar:" + name + "}", t
 func ShellLine(argv []string) string {
 	words := make([]string, len(argv))
 	for i, word := range argv {
-		if words[i] = Quoted(word); UsesEnvVar(word) {
+		words[i] = Quoted(word)
+		if UsesEnvVar(word) {
 			words[i] = Assignment(word, nil)
 		}
 	}

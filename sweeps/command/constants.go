@@ -75,7 +75,9 @@ func (p *Program) asVariables(s *source, module bool) {
 	}
 	for _, statements := range []bool{true, false} {
 		for _, c := range all {
-			name, isPlain, alone := strings.ToLower(c.name), c.statement && !c.indented, times[kind(c)] == 1
+			name := strings.ToLower(c.name)
+			isPlain := c.statement && !c.indented
+			alone := times[kind(c)] == 1
 			if c.statement != statements || p.replace[name].advice != "" || !isPlain && (module || !alone) {
 				continue
 			}

@@ -77,7 +77,8 @@ func (p *Program) declares(s *source, files []*source) (reads bool) {
 		default:
 			reads = true
 			sub := subparsers[c.receiver]
-			if o.shared = hasParsers && s.isParameter(c.receiver, c.end); o.shared {
+			o.shared = hasParsers && s.isParameter(c.receiver, c.end)
+			if o.shared {
 				sub = ""
 			}
 			p.declare(o, "", sub, c.name, c.args)
@@ -173,7 +174,9 @@ func (p *Program) declare(o Option, variable, sub, call string, args []field) {
 	on, off, named := namesIn(args)
 	variable = cmp.Or(set["dest"], variable, named)
 	if kind, is := strings.CutPrefix(call, "DEFINE_"); is && len(args) > 1 {
-		on, off, variable = []string{"--" + variable}, []string{""}, ""
+		on = []string{"--" + variable}
+		off = []string{""}
+		variable = ""
 		o.Type, o.Default, o.joined = kind, args[1].value, joined[call]
 		if strings.HasPrefix(kind, "multi") {
 			o.Values = Repeated
@@ -241,7 +244,8 @@ func negated(option string) string {
 
 // add adds an option by the name of a parameter. The first one by this name counts.
 func (p *Program) add(name string, o Option, sub string) {
-	if name = underscored(strings.TrimLeft(name, "-")); name == "" || strings.HasSuffix(o.Name, "-") { // or it is the beginning of a computed name
+	name = underscored(strings.TrimLeft(name, "-"))
+	if name == "" || strings.HasSuffix(o.Name, "-") { // or it is the beginning of a computed name
 		return
 	}
 	if known := p.options[name]; known == nil {

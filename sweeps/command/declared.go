@@ -42,7 +42,8 @@ func (p *Program) Declared() (all []Declared) {
 // named are the config files that the source names, and config is the one whose keys are offered.
 func (p *Program) Offers(named []string, read func(file string) ([]byte, error)) (all []Declared, config string) {
 	promises := func(d Declared) bool { return d.Promise() >= 0 }
-	if all = p.Declared(); slices.ContainsFunc(all, promises) {
+	all = p.Declared()
+	if slices.ContainsFunc(all, promises) {
 		return all, ""
 	}
 	if p.TakesAnyKey() {

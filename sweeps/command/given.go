@@ -15,19 +15,22 @@ func (p *Program) optionValues(items []string) map[string][]string {
 		case strings.HasPrefix(word, "${args"):
 			current = nil
 		case strings.HasPrefix(word, "-"):
-			if current = p.flag(flag); isJoined {
+			current = p.flag(flag)
+			if isJoined {
 				values[current.Name] = append(values[current.Name], value)
 			}
 			if isJoined || current.Switch != nil || current.Values == Counted {
 				current = nil
 			}
 		case current != nil:
-			if values[current.Name] = append(values[current.Name], word); current.Values != Many {
+			values[current.Name] = append(values[current.Name], word)
+			if current.Values != Many {
 				current = nil
 			}
 		case len(places) > 0 && !slices.Contains(p.subcommands, word):
 			o := p.options[places[0]]
-			if values[o.Name] = append(values[o.Name], word); o.Values != Many {
+			values[o.Name] = append(values[o.Name], word)
+			if o.Values != Many {
 				places = places[1:]
 			}
 		}

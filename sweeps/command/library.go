@@ -69,7 +69,9 @@ func (p *Program) uses(s *source, files []*source) (reads bool) {
 				continue
 			}
 			if !reads {
-				p.style, p.before, reads = l.style, l.before, true
+				p.style = l.style
+				p.before = l.before
+				reads = true
 			}
 			if l.makes == nil {
 				break
@@ -81,7 +83,8 @@ func (p *Program) uses(s *source, files []*source) (reads bool) {
 			}
 			m := making{p, l.makes, files, 0}
 			if len(m.roots) > 0 {
-				if p.trains = l.trains; strings.Contains(strings.ReplaceAll(given, " ", ""), "run=False") {
+				p.trains = l.trains
+				if strings.Contains(strings.ReplaceAll(given, " ", ""), "run=False") {
 					p.trains = ""
 				}
 				for i, class := range s.list(at) {
@@ -134,7 +137,8 @@ var (
 
 // define makes options of the function or the class that has a name, if the program has one. group begins the options' names.
 func (m making) define(name, group string) bool {
-	if m.depth++; m.depth > 5 {
+	m.depth++
+	if m.depth > 5 {
 		return false
 	}
 	for _, s := range m.files {
@@ -165,7 +169,8 @@ func (m making) define(name, group string) bool {
 			var fields []field
 			indent := ""
 			for _, at := range typed().FindAllStringSubmatchIndex(class.code(), -1) {
-				if indent = cmp.Or(indent, class.code()[at[2]:at[3]]); indent == class.code()[at[2]:at[3]] {
+				indent = cmp.Or(indent, class.code()[at[2]:at[3]])
+				if indent == class.code()[at[2]:at[3]] {
 					fields = append(fields, class.field(at[3], class.end(at[3], "\n")))
 				}
 			}
@@ -218,7 +223,8 @@ func fieldDefault(args []field) (value string) {
 func (m making) parameters(s *source, fields []field, group, sub string) {
 	for _, f := range fields {
 		if _, args, is := strings.Cut(s.code()[f.from:f.to], "ield("); is { // field(default=0.1)
-			if f.value = fieldDefault(s.list(f.to - len(args))); f.value == noField {
+			f.value = fieldDefault(s.list(f.to - len(args)))
+			if f.value == noField {
 				continue
 			}
 		}

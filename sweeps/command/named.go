@@ -97,7 +97,9 @@ func (p *Program) forms(common []string, params sweeps.Params, names []string) [
 			continue
 		}
 		pass := func(v any) []string { return p.pass(sweeps.Params{name: v}, []string{name}, sub) }
-		shape, on, off := pass(symbols[name]), pass(true), pass(false)
+		shape := pass(symbols[name])
+		on := pass(true)
+		off := pass(false)
 		isFlag := len(on) == 0 || len(off) == 0 || !strings.Contains(on[0], p.print(true)) || !strings.Contains(off[0], p.print(false))
 		for i := range words {
 			if isFlag && i+len(shape) <= len(words) && slices.Equal(words[i:i+len(shape)], shape) {

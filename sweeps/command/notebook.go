@@ -127,9 +127,12 @@ func (n *notebook) injectable(b binding) bool {
 
 // notebook reads which parameters reach a notebook, and which variables a first sweep could vary.
 func (p *Program) notebook(f Source) *Program {
-	p.style, p.variables, p.replace = cell, map[string]string{}, map[string]change{}
+	p.style = cell
+	p.variables = map[string]string{}
+	p.replace = map[string]change{}
 	n := parseNotebook(f.Text)
-	if p.book, p.deaf = n, n != nil; n == nil {
+	p.book, p.deaf = n, n != nil
+	if n == nil {
 		return p // papermill reports what is wrong with it
 	}
 	for _, s := range n.cells {
@@ -156,7 +159,8 @@ func (p *Program) notebook(f Source) *Program {
 		case literalType(b.value) != "" && (n.tagged < 0 || b.cell == n.tagged):
 			p.settings = append(p.settings, Declared{b.name, &Option{Name: b.name, Type: literalType(b.value), Default: b.value, File: f.Name, Line: i}})
 		}
-		if p.variables[key] = b.name; advice != "" {
+		p.variables[key] = b.name
+		if advice != "" {
 			delete(p.variables, key)
 			p.replace[key] = change{advice: advice}
 		}

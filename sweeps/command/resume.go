@@ -169,7 +169,8 @@ func (r *resumption) value(name string, v any) (resolved any, found bool) {
 	case []any:
 		list := make([]any, len(v))
 		for i, item := range v {
-			if list[i], found = r.value(name, item); !found {
+			list[i], found = r.value(name, item)
+			if !found {
 				return nil, false
 			}
 		}
@@ -235,7 +236,8 @@ func NewestCheckpoint(entries []Entry, pattern string) string {
 		isState := func(e Entry) bool { return !e.Dir && stateFile().MatchString(e.Path) }
 		isNumber := func(e Entry) bool { return e.Dir && numberedDir().MatchString(path.Base(e.Path)) }
 		for _, is := range []func(Entry) bool{isFramework, isState, isNumber} {
-			if matches = topMatches(entries, is); len(matches) > 0 {
+			matches = topMatches(entries, is)
+			if len(matches) > 0 {
 				break
 			}
 		}

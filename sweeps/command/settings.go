@@ -135,7 +135,8 @@ func settingsIn(file string, text []byte) (all []Declared) {
 		} else if quotedText().FindString(value) != value || value == "" { // a group or a list
 			continue
 		}
-		if o.Name = at[strings.LastIndexByte(at, '.')+1:]; times[o.Name] > 1 {
+		o.Name = at[strings.LastIndexByte(at, '.')+1:]
+		if times[o.Name] > 1 {
 			o.Name = at
 		}
 		all = append(all, Declared{o.Name, o})

@@ -98,7 +98,8 @@ func commandsOf(script string) (all [][]string) {
 			words[i] = strings.Trim(strings.NewReplacer(`"`, "", "'", "").Replace(word), "`")
 		}
 		if len(words) == 2 && words[0] == "cd" && !path.IsAbs(words[1]) {
-			if folder = path.Join(folder, words[1]); strings.Contains(folder, "$") { // mostly the script's own
+			folder = path.Join(folder, words[1])
+			if strings.Contains(folder, "$") { // mostly the script's own
 				folder = ""
 			}
 			continue

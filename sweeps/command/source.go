@@ -94,7 +94,8 @@ func (s *source) list(at int) (fields []field) {
 		if strings.TrimSpace(s.code()[at:end]) != "" {
 			fields = append(fields, s.field(at, end))
 		}
-		if at = end; end == len(s.code()) || s.code()[end] != ',' {
+		at = end
+		if end == len(s.code()) || s.code()[end] != ',' {
 			return fields
 		}
 	}

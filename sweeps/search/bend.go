@@ -60,7 +60,8 @@ func (b bend) slopes(u float64) (low, high float64) {
 // scaled fills in the place of features on the model's scales.
 func (g *process) scaled(x, at []float64) []float64 {
 	for d, v := range x {
-		if at[d] = v; g.space[d].Choices == 0 {
+		at[d] = v
+		if g.space[d].Choices == 0 {
 			at[d] = g.bends[d].at(v)
 		}
 	}

@@ -91,7 +91,8 @@ func (a ASHA) audits(runs []Run) map[int]bool {
 		if r.First == i && i >= Spread && float64(len(audits))*full <= auditShare*spent {
 			audits[i] = true
 		}
-		if spent += a.Guard[r.Rung]; r.First != i {
+		spent += a.Guard[r.Rung]
+		if r.First != i {
 			spent -= a.Guard[r.Rung-1]
 		}
 	}

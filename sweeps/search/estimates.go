@@ -119,7 +119,8 @@ func (h History) NextEstimate(s Space, groups [][]Result, most int) Point {
 			if rank >= len(list) || len(offered) == most {
 				continue
 			}
-			if offered[s.key(list[rank])] = true; !closed.has(list[rank]) {
+			offered[s.key(list[rank])] = true
+			if !closed.has(list[rank]) {
 				return list[rank]
 			}
 		}

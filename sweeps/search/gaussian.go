@@ -212,7 +212,9 @@ func (g *process) settings() []float64 {
 
 func (g *process) scratch() {
 	n := len(g.points)
-	g.near, g.nearFalls, g.solved = make([]float64, n), make([]float64, n), make([]float64, n)
+	g.near = make([]float64, n)
+	g.nearFalls = make([]float64, n)
+	g.solved = make([]float64, n)
 	g.here, g.place = make([]float64, 2*len(g.space)), make([]float64, len(g.space))
 }
 
@@ -220,7 +222,9 @@ func (g *process) scratch() {
 func (g *process) set(setting []float64) bool {
 	n, dims := len(g.points), len(g.space)
 	if len(g.chol) != n*n {
-		g.chol, g.weight, g.falls = make([]float64, n*n), make([]float64, dims), make([]float64, n*(n-1)/2)
+		g.chol = make([]float64, n*n)
+		g.weight = make([]float64, dims)
+		g.falls = make([]float64, n*(n-1)/2)
 		g.bends, g.choice = make([]bend, dims), make([]bool, dims)
 		for d := range g.space {
 			g.choice[d] = g.space[d].Choices > 0
@@ -231,7 +235,8 @@ func (g *process) set(setting []float64) bool {
 	}
 	for d := range g.weight {
 		g.weight[d] = math.Exp(-2 * setting[d])
-		if g.bends[d] = (bend{}); len(setting) > dims+1 {
+		g.bends[d] = (bend{})
+		if len(setting) > dims+1 {
 			g.bends[d] = newBend(setting[dims+1+2*d], setting[dims+2+2*d])
 		}
 	}

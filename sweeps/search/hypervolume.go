@@ -60,7 +60,8 @@ func split(front [][]float64, reference []float64) *region {
 		for _, b := range g.boxes {
 			rest = b.appendOutside(rest, corner)
 		}
-		if g.boxes = rest; len(rest) > mostBoxes {
+		g.boxes = rest
+		if len(rest) > mostBoxes {
 			return nil
 		}
 	}

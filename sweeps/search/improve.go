@@ -134,7 +134,8 @@ func (g *process) improve(closed closed, r *rand.Rand) Point {
 	slices.SortStableFunc(list, func(a, b candidate) int { return cmp.Compare(b.score, a.score) })
 	best := list[0]
 	for _, c := range list[:min(len(list), refined)] {
-		if c = g.refine(c, closed, fixed, r); c.score > best.score {
+		c = g.refine(c, closed, fixed, r)
+		if c.score > best.score {
 			best = c
 		}
 	}

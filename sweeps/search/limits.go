@@ -73,7 +73,8 @@ func (g *process) limit(h History) {
 	worst := math.Inf(-1)
 	for i, r := range g.known {
 		mean, _ := g.predict(g.aimed(i))
-		if worst = max(worst, mean); r.violation() == 0 {
+		worst = max(worst, mean)
+		if r.violation() == 0 {
 			g.best = min(g.best, mean)
 		}
 	}

@@ -40,7 +40,8 @@ func minimise(f func(x, gradient []float64) float64, x []float64, iterations int
 		for range 12 {
 			floats.AddScaledTo(next, x, -size, direction)
 			lower = f(next, nextGradient)
-			if found = lower <= value-1e-4*size*slope; found {
+			found = lower <= value-1e-4*size*slope
+			if found {
 				break
 			}
 			size *= 0.4

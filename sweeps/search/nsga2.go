@@ -41,7 +41,8 @@ func survivors(results []Result, most int) (points []Point) {
 		gaps := gaps(costs, front)
 		slices.SortStableFunc(front, func(a, b int) int { return cmp.Compare(gaps[b], gaps[a]) })
 		for _, i := range front {
-			if points = append(points, results[i].Point); len(points) == most {
+			points = append(points, results[i].Point)
+			if len(points) == most {
 				return points
 			}
 		}

@@ -200,7 +200,8 @@ func (b Brackets) Entry(number int64) (rung int, is bool) {
 	}
 	number %= each
 	for first := range b.Rungs {
-		if number -= int64(b.points(first)); number < 0 {
+		number -= int64(b.points(first))
+		if number < 0 {
 			return first, true
 		}
 	}
@@ -234,7 +235,9 @@ func (b Brackets) Next(runs []Run, fresh bool) (Turn, bool) {
 		}
 		sizes := b.sizes(first, expected)
 		for rung := first; rung+1 < b.Rungs; rung++ {
-			list, good, goOn := bracket[rung].ended, 0, sizes[rung+1-first]
+			list := bracket[rung].ended
+			good := 0
+			goOn := sizes[rung+1-first]
 			for rank, i := range list {
 				if runs[i].failed() {
 					break

@@ -96,7 +96,9 @@ func NewPruner(rule Rule) *Pruner {
 	guarded := false
 	switch r := rule.(type) {
 	case Hyperband:
-		p.bands, p.counts, guarded = r.Bands(), !r.ASHA, r.Guard
+		p.bands = r.Bands()
+		p.counts = !r.ASHA
+		guarded = r.Guard
 	case Median:
 		guarded = r.Guard
 	}
@@ -197,7 +199,8 @@ func (p *Pruner) take(t *training, point sweeps.Point) bool {
 		p.clearLadder()
 		*t = training{Entrant: t.Entrant, index: t.index, sides: t.sides, seeds: t.seeds, decided: t.decided}
 	}
-	if t.result = point.Result; t.result || t.reported > 0 && Repeats(point, t.last) {
+	t.result = point.Result
+	if t.result || t.reported > 0 && Repeats(point, t.last) {
 		return false
 	}
 	if t.reported > 0 && !p.counts && BeginsCurve(point, t.last) {

@@ -61,7 +61,8 @@ func (h Hyperband) Bands() []int {
 	var bands []int
 	if h.MaxIter > 0 {
 		for i, at := 0, float64(h.MaxIter); i < h.S; i++ {
-			if at /= h.Eta; at < 1 {
+			at /= h.Eta
+			if at < 1 {
 				break
 			}
 			bands = append(bands, int(at))

@@ -35,7 +35,8 @@ type estimate struct {
 func (s Space) units(p Point) []float64 {
 	x := make([]float64, len(s))
 	for i := range s {
-		if x[i] = s[i].unit(p[i]); s[i].Aim != 0 {
+		x[i] = s[i].unit(p[i])
+		if s[i].Aim != 0 {
 			x[i] = math.NaN()
 		}
 	}
@@ -65,7 +66,9 @@ func newEstimate(s Space, points [][]float64, weight []float64) *estimate {
 			continue
 		}
 		// The range of the dimension counts as one point in the middle.
-		count, mean, square := 1.0, 0.5, 1.0/3
+		count := 1.0
+		mean := 0.5
+		square := 1.0 / 3
 		for _, p := range points {
 			if !math.IsNaN(p[d]) {
 				count++
@@ -103,7 +106,9 @@ func (e *estimate) logDensity(x []float64) float64 {
 				kernels[i] -= (v-k[0])*(v-k[0])*k[1] + k[2]
 			}
 		default:
-			uniform, same, other := -math.Log(choices), math.Log(1-e.spread+e.spread/choices), math.Log(e.spread/choices)
+			uniform := -math.Log(choices)
+			same := math.Log(1 - e.spread + e.spread/choices)
+			other := math.Log(e.spread / choices)
 			for i, p := range e.points {
 				switch {
 				case math.IsNaN(p[d]):

@@ -27,7 +27,8 @@ func AdviceIn(fix string) (a Advice) {
 				break
 			}
 			text, _, _ := strings.Cut(line[from+at[2]:], "`")
-			if from += at[3] - 1; a.add(text) {
+			from += at[3] - 1
+			if a.add(text) {
 				break
 			}
 		}

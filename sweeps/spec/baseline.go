@@ -141,8 +141,14 @@ func WithDefaults(source []byte, file string, defaults func(*Spec) map[string]st
 // baselinePlan returns the plan of a grid that has only the baseline.
 func (s *Spec) baselinePlan() (*Plan, error) {
 	only, space := *s, *s.Space
-	only.Method, only.Space, only.Budget, only.Include, only.First = Grid, &space, nil, nil, nil
-	space.params, space.constraints, space.conditional = slices.Clone(space.params), nil, nil
+	only.Method = Grid
+	only.Space = &space
+	only.Budget = nil
+	only.Include = nil
+	only.First = nil
+	space.params = slices.Clone(space.params)
+	space.constraints = nil
+	space.conditional = nil
 	needsOmitted := func(x *expression) bool {
 		return x != nil && slices.ContainsFunc(s.Space.inputs(x), func(i int) bool { return s.Baseline.Omits(s.Space.params[i].name()) })
 	}
@@ -156,7 +162,8 @@ func (s *Spec) baselinePlan() (*Plan, error) {
 		if p.when != nil && !p.omitted && needsOmitted(p.when) {
 			p.when = nil // whether it exists is up to the script
 		}
-		if space.params[i] = &p; p.when != nil && !p.omitted {
+		space.params[i] = &p
+		if p.when != nil && !p.omitted {
 			space.conditional = append(space.conditional, i)
 		}
 	}

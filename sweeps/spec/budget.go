@@ -163,7 +163,8 @@ func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
 				at = e.value
 			case e.key == "eta":
 				eta, ok := d.number(e.value, "budget.eta")
-				if b.Eta = eta.f; ok && b.Eta <= 1 {
+				b.Eta = eta.f
+				if ok && b.Eta <= 1 {
 					d.errorf(e.value, "budget.eta must be greater than 1, not %s, because one in eta trials is promoted", eta.text)
 					return nil
 				}
@@ -191,7 +192,8 @@ func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
 		return nil
 	}
 	b.Parameter = name
-	if b.param = slices.IndexFunc(s.Space.params, func(p *param) bool { return p.name() == name }); b.param < 0 {
+	b.param = slices.IndexFunc(s.Space.params, func(p *param) bool { return p.name() == name })
+	if b.param < 0 {
 		d.errorf(at, "budget: there is no parameter %q%s", name, suggest.DidYouMean(name, s.Space.names()))
 		return nil
 	}

@@ -119,7 +119,8 @@ func (d *decoder) claim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 	for key, number := range map[string]*float64{"within": &c.Within, "noise": &c.Noise} {
 		if n := valueOf(entries, key); n != nil {
 			x, ok := d.number(n, key)
-			if *number = x.f; ok && !(x.f > 0) {
+			*number = x.f
+			if ok && !(x.f > 0) {
 				d.errorf(n, "%s must be greater than 0", key)
 			}
 		}

@@ -6,7 +6,8 @@ import "go.yaml.in/yaml/v3"
 func (d *decoder) code(s *Spec, given func(string) (*yaml.Node, bool)) {
 	if n, ok := given("code"); ok {
 		word, _ := d.word(n, "code")
-		if s.Snapshot = word == "snapshot"; !s.Snapshot && word != "" {
+		s.Snapshot = word == "snapshot"
+		if !s.Snapshot && word != "" {
 			d.errorf(n, "unknown value %q for code; hint: remove the key, or, to run all trials with the code as submitted, write code: snapshot", shorten(word))
 		}
 	}
@@ -23,7 +24,9 @@ func (d *decoder) code(s *Spec, given func(string) (*yaml.Node, bool)) {
 	for _, key := range []string{"code", "setup", "warm"} {
 		if n, ok := given(key); ok && s.Trainer != "" {
 			d.warnf(n, "%s has no effect with a built-in trainer, which is part of swath", key)
-			s.Snapshot, s.Setup, s.Warm = false, nil, false
+			s.Snapshot = false
+			s.Setup = nil
+			s.Warm = false
 		}
 	}
 }

@@ -71,7 +71,8 @@ func (s *Spec) enumerates() bool {
 
 // cross adapts the plan of a method that draws to the file's stated roles.
 func (p *Plan) cross() {
-	if p.crossed = p.spec.crossing(); p.crossed == nil {
+	p.crossed = p.spec.crossing()
+	if p.crossed == nil {
 		return
 	}
 	p.repeat = p.spec.PlannedTrials()

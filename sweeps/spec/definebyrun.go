@@ -187,7 +187,8 @@ func (p *Plan) spreadByRun(number int64, trials []*sweeps.Trial) sweeps.Params {
 	point := make(search.Point, len(l.space))
 	for i, d := range l.space {
 		draws.keys, draws.axis = append(draws.keys, drawKey(p.spec.Seed, []string{d.Name})), append(draws.axis, len(p.keys)+i)
-		if point[i] = math.NaN(); l.exists(point, i) {
+		point[i] = math.NaN()
+		if l.exists(point, i) {
 			point[i] = coordinateAt(d, draws.spread(i, number, 0))
 		}
 	}

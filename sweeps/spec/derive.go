@@ -160,7 +160,8 @@ func align(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, valu
 	}
 	inOrder, end := func(a, b sweeps.Point) int { return cmp.Compare(position(a), position(b)) }, math.Inf(1)
 	for _, i := range curves {
-		if rest[i] = inputs[i]; !slices.IsSortedFunc(rest[i], inOrder) {
+		rest[i] = inputs[i]
+		if !slices.IsSortedFunc(rest[i], inOrder) {
 			rest[i] = slices.SortedStableFunc(slices.Values(rest[i]), inOrder)
 		}
 		if running {

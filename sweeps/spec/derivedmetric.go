@@ -158,7 +158,8 @@ func (d *decoder) explainDerived(m *derivedMetric, err error) {
 	at, message := m.at, err.Error()
 	var fe *file.Error
 	if errors.As(err, &fe) {
-		if message = fe.Message; fe.Line == 1 {
+		message = fe.Message
+		if fe.Line == 1 {
 			at = m.placeAt(fe.Column)
 		}
 	}
@@ -178,7 +179,9 @@ func (m *derivedMetric) build(s *Spec) error {
 	if ast.Walk(&tree.Node, found); found.unknownCall != "" {
 		return fmt.Errorf("unknown function %q", found.unknownCall)
 	}
-	env, names, isMetric := types.Map{}, renamer{}, map[ast.Node]bool{}
+	env := types.Map{}
+	names := renamer{}
+	isMetric := map[ast.Node]bool{}
 	inOrder := func(a, b ast.Node) int { return a.Location().From - b.Location().From }
 	for _, n := range slices.SortedFunc(maps.Keys(found.paths), inOrder) {
 		if found.local[found.paths[n][0]] {
@@ -189,7 +192,8 @@ func (m *derivedMetric) build(s *Spec) error {
 			return err
 		}
 		list, kind := &m.params, types.Type(types.Any) // an edit may change the kind, and ended trials keep their values
-		if isMetric[n] = group == metricsGroup; isMetric[n] {
+		isMetric[n] = group == metricsGroup
+		if isMetric[n] {
 			list, kind = &m.inputs, types.Float64
 		}
 		if !slices.Contains(*list, name) {

@@ -154,7 +154,8 @@ func (d *decoder) weigh(p *param, e entry) {
 		if !ok {
 			return
 		}
-		if sum += w.f; i < len(p.values) {
+		sum += w.f
+		if i < len(p.values) {
 			ofValues = sum
 			p.cumulated = append(p.cumulated, sum)
 		}

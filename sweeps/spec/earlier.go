@@ -66,7 +66,8 @@ func (p *Plan) split(trials []*sweeps.Trial, sources []Source, next int64) (own 
 	for _, source := range sources {
 		var estimates []*sweeps.Trial
 		for _, t := range source.Trials {
-			if k.warm = true; p.identical(source, t) {
+			k.warm = true
+			if p.identical(source, t) {
 				k.results = append(k.results, t)
 			} else {
 				estimates = append(estimates, t)
@@ -154,7 +155,8 @@ func (p *Plan) differences(params sweeps.Params) (names []string) {
 		}
 	}
 	if p.spec.Repeat > 0 {
-		if declared = append(declared, seedParameter); params[seedParameter] == nil {
+		declared = append(declared, seedParameter)
+		if params[seedParameter] == nil {
 			names = append(names, seedParameter)
 		}
 	}
@@ -192,7 +194,8 @@ func (p *Plan) inform(h *search.History, space search.Space, k prior, locate fun
 	for _, group := range k.estimates {
 		estimates = append(estimates, observe(group))
 	}
-	if *h = h.WithEstimates(space, estimates); k.warm { // an early edit does not end the random start
+	*h = h.WithEstimates(space, estimates)
+	if k.warm { // an early edit does not end the random start
 		h.Earlier = len(h.Finished) - own
 	}
 	return h.NextEstimate(space, estimates, p.mostEstimates())
@@ -220,7 +223,9 @@ func (p *Plan) withoutMissing(trials []*sweeps.Trial, next int64) (kept []*sweep
 	}
 	missed := map[string]bool{}
 	for len(trials) > 0 {
-		number, n, transient := trials[0].Index/p.repeat, 0, true
+		number := trials[0].Index / p.repeat
+		n := 0
+		transient := true
 		for ; n < len(trials) && trials[n].Index/p.repeat == number; n++ {
 			transient = transient && trials[n].FailedTransiently()
 		}

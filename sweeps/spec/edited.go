@@ -24,7 +24,8 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		if s.Space.exact = !slices.Contains(sw.Features, sweeps.FeatureRounding) || !s.Space.hasConditions(); i > 0 {
+		s.Space.exact = !slices.Contains(sw.Features, sweeps.FeatureRounding) || !s.Space.hasConditions()
+		if i > 0 {
 			s.Space.exact = last.Space.exact
 		}
 		plan, err := s.Plan()
@@ -37,7 +38,8 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 		s.legacySearch = !slices.Contains(sw.Features, sweeps.FeatureSearch2)
 		s.legacyReading = !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
 		s.Config, s.SeedName = sw.Code.Config, sw.Code.SeedName
-		if plan.ownSeed = sw.Code.Seed; i > 0 {
+		plan.ownSeed = sw.Code.Seed
+		if i > 0 {
 			plan.Follow(before, sw.Versions[i-1])
 		}
 		last, before = s, plan
@@ -48,7 +50,9 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 // Follow lets the plan of a new version of a sweep's file continue where the plan of the previous version v ended. The plan
 // must not have been used.
 func (p *Plan) Follow(before *Plan, v sweeps.Version) {
-	p.ownSeed, p.spec.Config, p.spec.SeedName = before.ownSeed, before.spec.Config, before.spec.SeedName
+	p.ownSeed = before.ownSeed
+	p.spec.Config = before.spec.Config
+	p.spec.SeedName = before.spec.SeedName
 	p.spec.legacySearch, p.spec.legacyReading = before.spec.legacySearch, before.spec.legacyReading
 	for _, q := range append([]*Plan{p}, p.more...) {
 		q.spec.Space.exact = before.spec.Space.exact
@@ -56,11 +60,17 @@ func (p *Plan) Follow(before *Plan, v sweeps.Version) {
 	switch {
 	case v.Next == 0:
 	case p.draws: // draws continue to be counted from the sweep's first trial
-		p.before, p.from, p.begun = before, v.Next, v.Begun
+		p.before = before
+		p.from = v.Next
+		p.begun = v.Begun
 	case !p.renumbers(before): // p takes over the range of the version that it replaces
 		p.before, p.from, p.offset, p.begun, p.shift = before.before, before.from, before.offset, before.begun, before.shift
 	default:
-		p.before, p.from, p.begun, p.offset, p.shift = before, v.Next, v.Begun, v.Next, v.Next
+		p.before = before
+		p.from = v.Next
+		p.begun = v.Begun
+		p.offset = v.Next
+		p.shift = v.Next
 		p.leadBaseline()
 		if v.IncludesLead {
 			p.leadIncluded(before.spec)

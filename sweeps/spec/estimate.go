@@ -190,7 +190,9 @@ func (b *block) condition(n ast.Node) verdict {
 		}
 		return compare(n.Operator, x, y)
 	case *ast.ConditionalNode:
-		c, x, y := b.condition(n.Cond), b.condition(n.Exp1), b.condition(n.Exp2)
+		c := b.condition(n.Cond)
+		x := b.condition(n.Exp1)
+		y := b.condition(n.Exp2)
 		return verdict{c.yes && x.yes || c.no && y.yes, c.yes && x.no || c.no && y.no, c.fails || c.yes && x.fails || c.no && y.fails}
 	}
 	return anything

@@ -58,7 +58,9 @@ var directions = func() [][32]uint32 {
 		out[0][k] = 1 << (31 - k)
 	}
 	for d, row := range initial {
-		v, polynomial, degree := &out[d+1], row[0], len(row)-1
+		v := &out[d+1]
+		polynomial := row[0]
+		degree := len(row) - 1
 		for k := range 32 {
 			if k < degree {
 				v[k] = row[k+1] << (31 - k)

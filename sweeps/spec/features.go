@@ -105,7 +105,8 @@ func (s *Spec) findNeeds(given func(key string) (*yaml.Node, bool)) (n needs) {
 	seen := map[*yaml.Node]bool{} // aliases can make the tree exponentially large
 	var visit func(*yaml.Node)
 	visit = func(value *yaml.Node) {
-		if value = resolve(value); len(value.Content) > 0 {
+		value = resolve(value)
+		if len(value.Content) > 0 {
 			if seen[value] {
 				return
 			}
@@ -141,7 +142,8 @@ func macrosIn(text string, isParameter func(string) bool) (list []sweeps.Feature
 
 // isOff reports whether a value is false or an empty list, so that ignoring its key changes nothing.
 func isOff(n *yaml.Node) bool {
-	if n = resolve(n); n.Kind != yaml.ScalarNode {
+	n = resolve(n)
+	if n.Kind != yaml.ScalarNode {
 		return n.Kind == yaml.SequenceNode && len(n.Content) == 0
 	}
 	v, err := scalar(n)

@@ -71,7 +71,9 @@ func (m *moved) search(point int64) (k int, is bool) {
 func (p *Plan) advance() error {
 	seen, list := map[int64]bool{}, []int64(nil)
 	for k, point := range p.spec.First {
-		at, looked, found := p.spec.firstAt[k], 0, false
+		at := p.spec.firstAt[k]
+		looked := 0
+		found := false
 		p.eachOf(point, 0, 0, func(number int64) bool {
 			looked++
 			e, err := p.combine(number)
@@ -79,7 +81,8 @@ func (p *Plan) advance() error {
 				return looked < maxLooked // it is excluded, or its trial will report the error
 			}
 			if is, err := e.matches(point); is && err == nil {
-				if found = true; !seen[number] {
+				found = true
+				if !seen[number] {
 					seen[number], list = true, append(list, number)
 				}
 			}

@@ -43,8 +43,10 @@ func (p *Plan) History(trials []*sweeps.Trial) (h History) {
 			}
 			break
 		}
-		if reasons[why]++; reasons[why] > most {
-			if most = reasons[why]; most == 1 {
+		reasons[why]++
+		if reasons[why] > most {
+			most = reasons[why]
+			if most == 1 {
 				h.Why = "1 trial has " + why
 			} else {
 				h.Why = fmt.Sprintf("%d trials have %s", most, why)

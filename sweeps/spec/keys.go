@@ -77,7 +77,9 @@ func withEnv(source []byte, other func(name string, n *yaml.Node) *yaml.Node) []
 		}
 		changed = true
 		lost = !d.replace(v.value, inLine(to)) || lost
-		v.value.Value, v.value.Tag, v.value.Style = to.Value, to.Tag, to.Style
+		v.value.Value = to.Value
+		v.value.Tag = to.Tag
+		v.value.Style = to.Style
 	}
 	if !changed {
 		return source

@@ -74,7 +74,8 @@ func (d *decoder) labels(s *Spec, n *yaml.Node) Labels {
 		found[e.key] = label
 	}
 	wrong := slices.Clone(d.errs[before:])
-	if d.errs = d.errs[:before]; len(wrong) > 0 {
+	d.errs = d.errs[:before]
+	if len(wrong) > 0 {
 		d.warned = append(d.warned, wrong...)
 		return nil
 	}

@@ -15,7 +15,11 @@ const maxLeads = 20
 // lead puts the trials of q before those of the plan. Neither plan may have been used.
 func (p *Plan) lead(q *Plan) {
 	q.ownSeed = p.ownSeed
-	q.before, q.from, q.offset, q.shift, q.begun = p.before, p.from, p.offset, p.shift, p.begun
+	q.before = p.before
+	q.from = p.from
+	q.offset = p.offset
+	q.shift = p.shift
+	q.begun = p.begun
 	p.before, p.from, p.begun = q, q.Size(), q.Count().Trials
 	p.offset, p.shift = p.from, p.from
 }

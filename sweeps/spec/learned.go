@@ -96,7 +96,9 @@ func (r valueRange) union(other valueRange) valueRange {
 		}
 	case other.Choices == nil:
 		r.Min, r.Max = min(r.Min, other.Min), max(r.Max, other.Max)
-		r.Log, r.Integer, r.Step = r.Log && other.Log, r.Integer && other.Integer, min(r.Step, other.Step)
+		r.Log = r.Log && other.Log
+		r.Integer = r.Integer && other.Integer
+		r.Step = min(r.Step, other.Step)
 	}
 	return rangeOf(r.Suggestion)
 }
@@ -190,9 +192,13 @@ func (r valueRange) describe() ParameterInfo {
 
 // coordinateAt is the quantile function of a dimension.
 func coordinateAt(d search.Dimension, u float64) float64 {
-	low, high, round := d.Low, d.High, func(x float64) float64 { return x }
+	low := d.Low
+	high := d.High
+	round := func(x float64) float64 { return x }
 	if d.Integer || d.Choices > 0 {
-		low, high, round = low-0.5, high+0.5, math.Round
+		low = low - 0.5
+		high = high + 0.5
+		round = math.Round
 	}
 	x := low + u*(high-low)
 	if d.Log {
@@ -221,10 +227,12 @@ func definitions(trials []observation) (list []*definition) {
 				d = &definition{union: rangeOf(s)}
 				byName[s.Name], list = d, append(list, d)
 			}
-			if d.uses++; slices.ContainsFunc(d.variants, func(r valueRange) bool { return r.equals(&o.suggested[i]) }) {
+			d.uses++
+			if slices.ContainsFunc(d.variants, func(r valueRange) bool { return r.equals(&o.suggested[i]) }) {
 				continue
 			}
-			if d.union = d.union.union(rangeOf(s)); len(d.variants) <= maxVariants {
+			d.union = d.union.union(rangeOf(s))
+			if len(d.variants) <= maxVariants {
 				d.variants = append(d.variants, rangeOf(s))
 			}
 		}
@@ -299,7 +307,8 @@ func (q learnedParam) locate(o observation, proposed bool) float64 {
 	}
 	x := math.NaN()
 	if v, has := o.value(q.Name, proposed); has {
-		if x = q.coordinate(v); math.IsNaN(x) && proposed {
+		x = q.coordinate(v)
+		if math.IsNaN(x) && proposed {
 			return q.locate(o, false)
 		}
 	}
@@ -337,7 +346,9 @@ func (l *learned) condition(q learnedParam, trials []observation, points []searc
 		if slices.ContainsFunc(with, func(point search.Point) bool { return math.IsNaN(point[j]) || absent[point[j]] }) {
 			continue
 		}
-		parent, when, fewest = j, nil, d.High-d.Low
+		parent = j
+		when = nil
+		fewest = d.High - d.Low
 		for x := range int(d.High-d.Low) + 1 {
 			if !absent[d.Low+float64(x)] {
 				when = append(when, int(d.Low)+x)
@@ -360,7 +371,8 @@ func (l *learned) locate(o observation, proposed bool) (point search.Point, comp
 	for _, q := range l.params {
 		i, x := len(point), math.NaN()
 		if l.exists(point, i) {
-			if x = q.locate(o, proposed); math.IsNaN(x) {
+			x = q.locate(o, proposed)
+			if math.IsNaN(x) {
 				x, complete = coordinateAt(l.space[i], rand.New(rand.NewPCG(uint64(o.Index), uint64(i))).Float64()), false
 			}
 		}

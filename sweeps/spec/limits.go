@@ -79,7 +79,9 @@ func limitsOf(n ast.Node, metrics map[ast.Node]string) (list sweeps.Limits, ok b
 		right, also := limitsOf(both.Right, metrics)
 		return append(left, right...), ok && also
 	}
-	metric, bound, operator := both.Left, both.Right, both.Operator
+	metric := both.Left
+	bound := both.Right
+	operator := both.Operator
 	if metrics[metric] == "" {
 		metric, bound = bound, metric
 		operator = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<="}[operator]

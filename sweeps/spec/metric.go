@@ -158,7 +158,8 @@ func (d *decoder) metrics(n *yaml.Node) []sweeps.MetricRule {
 		item = resolve(item)
 		rule := sweeps.MetricRule{}
 		if item.Kind == yaml.ScalarNode {
-			if rule.Name, _ = d.word(item, "a metric's name"); rule.Name == "all" {
+			rule.Name, _ = d.word(item, "a metric's name")
+			if rule.Name == "all" {
 				rule.Name = sweeps.EveryMetric
 			}
 		} else {

@@ -35,7 +35,8 @@ func (d *decoder) outputs(s *Spec, given func(string) (*yaml.Node, bool)) {
 	continues := s.Continue != "" || s.Adjusts() || s.Budget != nil && s.Budget.ResumeStated && s.Budget.Resume
 	s.StartsOver = !continues
 	if n, ok := given("resume"); ok {
-		if s.StartsOver = !d.boolean(n, "resume"); s.StartsOver && continues {
+		s.StartsOver = !d.boolean(n, "resume")
+		if s.StartsOver && continues {
 			d.errorf(n, "resume is false, but the trials of this sweep continue each other; hint: remove the key")
 		}
 	}

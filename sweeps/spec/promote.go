@@ -50,7 +50,8 @@ func (p *Plan) promote(index int64, trials []*sweeps.Trial, earlier prior) (swee
 		planned, err := p.entry(index, turn.Rung, number, trials, earlier)
 		if !errors.Is(err, ErrSearched) {
 			planned.Lineage = &sweeps.Lineage{First: index, Parent: index}
-			if planned.Why = turn.Why + planned.Why; p.spec.IsBaseline(planned.Params) {
+			planned.Why = turn.Why + planned.Why
+			if p.spec.IsBaseline(planned.Params) {
 				planned.Why = whyBaseline
 			}
 			return planned, err
@@ -135,7 +136,8 @@ func (p *Plan) entry(index int64, rung int, number int64, trials []*sweeps.Trial
 		why = ": " + whyEstimate
 	} else if propose != nil {
 		proposal := propose(space, h, p.spec.Seed)
-		if point = proposal.Point; point == nil {
+		point = proposal.Point
+		if point == nil {
 			return failed(ErrSearched)
 		}
 		why = ": " + proposal.Why
@@ -146,7 +148,8 @@ func (p *Plan) entry(index int64, rung int, number int64, trials []*sweeps.Trial
 		h = p.history(axes, space, nil, noBlock)
 		h.Tried = p.entries(axes, space, trials)
 		drawn, _ := p.locate(axes, space, p.params(e, index))
-		if point = space.Fresh(drawn, h, p.spec.Seed); point == nil {
+		point = space.Fresh(drawn, h, p.spec.Seed)
+		if point == nil {
 			return failed(ErrSearched)
 		}
 	}

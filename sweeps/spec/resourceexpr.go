@@ -246,7 +246,8 @@ func (p *Plan) sampleTrials(yield func(sweeps.Planned) bool) {
 		if err != nil { // it is excluded or past the end, or fails for a reason of its own
 			continue
 		}
-		if left--; !yield(trial) || left == 0 {
+		left--
+		if !yield(trial) || left == 0 {
 			return
 		}
 	}

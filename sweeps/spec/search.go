@@ -193,7 +193,8 @@ func (w *walker) first(k int, late bool) (found bool, why set) {
 // within looks for a digit of dimension k from one digit to another, and for digits of the dimensions after it.
 func (w *walker) within(k int, from, to int64, late bool) (found bool, why set) {
 	late = late && from == w.from[k]
-	if w.steps--; w.steps < 0 {
+	w.steps--
+	if w.steps < 0 {
 		w.at[k] = from
 		for j := k + 1; j < len(w.dims); j++ {
 			w.at[j] = 0
@@ -214,7 +215,8 @@ func (w *walker) within(k int, from, to int64, late bool) (found bool, why set) 
 		return w.first(k+1, late)
 	}
 	middle := from + (to-from)/2
-	if found, why = w.within(k, from, middle, late); found || !why.has(k) {
+	found, why = w.within(k, from, middle, late)
+	if found || !why.has(k) {
 		return found, why
 	}
 	found, also := w.within(k, middle+1, to, false)
@@ -260,7 +262,8 @@ func (w *walker) countFrom(k int) int64 {
 }
 
 func (w *walker) countWithin(k int, from, to int64) int64 {
-	if w.steps--; w.steps < 0 {
+	w.steps--
+	if w.steps < 0 {
 		return 0
 	}
 	w.narrow(k, from, to)

@@ -127,7 +127,8 @@ func (d *decoder) settle(s *Spec, n *yaml.Node) *Settle {
 			switch e.key {
 			case "within":
 				x, ok := d.number(e.value, "settle.within")
-				if out.Within = x.f; ok && (!(x.f > 0) || math.IsInf(x.f, 0)) {
+				out.Within = x.f
+				if ok && (!(x.f > 0) || math.IsInf(x.f, 0)) {
 					d.errorf(e.value, "settle.within must be greater than 0, not %s", x.text)
 				}
 			case "max_seeds":

@@ -76,7 +76,8 @@ const notSet = "not set"
 
 // widen replaces the description with one that has more values.
 func (p *ParameterInfo) widen(text string) {
-	if p.Text, p.Size = text, 0; p.Distribution == Constant {
+	p.Text, p.Size = text, 0
+	if p.Distribution == Constant {
 		p.Distribution = Categorical
 	}
 }

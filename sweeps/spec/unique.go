@@ -37,7 +37,8 @@ func permute(number, many int64, key uint64) int64 {
 		for round := range uint64(4) {
 			left, right = right, left^mix(key+gamma*(right+round<<half))&mask
 		}
-		if x = left<<half | right; x < uint64(many) {
+		x = left<<half | right
+		if x < uint64(many) {
 			return int64(x)
 		}
 	}

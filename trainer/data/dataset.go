@@ -61,7 +61,9 @@ func (d *Dataset) Batch(dst []float32, s Split, idx []int) error {
 		}
 		src, out := d.Image(s, i), dst[k*n:(k+1)*n]
 		for c := range luts {
-			lut, in, o := &luts[c], src[c*plane:(c+1)*plane], out[c*plane:(c+1)*plane]
+			lut := &luts[c]
+			in := src[c*plane : (c+1)*plane]
+			o := out[c*plane : (c+1)*plane]
 			for j, v := range in {
 				o[j] = lut[v]
 			}

@@ -100,7 +100,8 @@ func (f *imageFolder) check(ctx context.Context) error {
 		if err == nil {
 			continue
 		}
-		if count++; count <= few {
+		count++
+		if count <= few {
 			f.notes = append(f.notes, fmt.Sprintf("%v; a trial that uses this image will fail", err))
 		}
 	}

@@ -60,7 +60,9 @@ func List(dir string) ([]Entry, error) {
 		if err != nil {
 			e.Problem = err.Error()
 		} else {
-			e.Present, e.Train, e.Test = true, len(folder.train.paths), len(folder.test.paths)
+			e.Present = true
+			e.Train = len(folder.train.paths)
+			e.Test = len(folder.test.paths)
 			e.Description = fmt.Sprintf("image directory, classes: %s", enumerate(folder.classes, "and"))
 			if n := len(folder.classes); n > 5 {
 				e.Description = fmt.Sprintf("image directory, %d classes", n)

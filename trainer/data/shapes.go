@@ -17,7 +17,9 @@ const (
 // in every class, and each shape covers the same area. So the mean colour of an image, its contrast and its
 // histogram do not reveal its class.
 func openShapes(ctx context.Context, _ string, opts Options) (*Dataset, error) {
-	size, train, test := opts.Size, opts.Train, opts.Test
+	size := opts.Size
+	train := opts.Train
+	test := opts.Test
 	if size == 0 {
 		size = shapesSize
 	}

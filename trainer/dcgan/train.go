@@ -75,7 +75,9 @@ type run struct {
 
 // step trains on batch i of an epoch. It returns the loss of the discriminator.
 func (r *run) step(epoch, i int) (float64, error) {
-	started, c, d := time.Now(), &r.model.Config, r.loader.data
+	started := time.Now()
+	c := &r.model.Config
+	d := r.loader.data
 	if r.epoch != epoch {
 		r.epoch, r.order = epoch, data.Order(d.Train.Len(), c.Seed, uint64(epoch))
 	}

@@ -107,7 +107,8 @@ func (d *Device) Launch(kernel string, grid nn.Grid, args ...any) {
 	}
 	s := wire.Start{Kernel: kernel, Groups: [3]int{max(grid.X, 1), max(grid.Y, 1), max(grid.Z, 1)}, Members: grid.Members, Args: make([]wire.Arg, len(args))}
 	for i, a := range args {
-		if s.Args[i], d.err = d.argument(a); d.err != nil {
+		s.Args[i], d.err = d.argument(a)
+		if d.err != nil {
 			d.err = fmt.Errorf("kernel %s, argument %d: %w", kernel, i, d.err)
 			return
 		}

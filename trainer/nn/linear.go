@@ -85,7 +85,8 @@ func (n *Net) Linear(x *Tensor, name string, out int, options ...LinearOption) *
 		if s := c.residual.node.Shape(); len(s) != 2 || s[0] != rows*c.every || s[1] != out {
 			return n.fail(label, fmt.Errorf("residual has shape %v, want (%d, %d)", s, rows*c.every, out))
 		}
-		if carrier = n.carrier(c.residual.node, x.node); carrier == nil && c.every > 1 {
+		carrier = n.carrier(c.residual.node, x.node)
+		if carrier == nil && c.every > 1 {
 			c.residual, c.every = n.ClassToken(c.residual, name+".residual", c.every), 1
 			if n.err != nil {
 				return nil
@@ -252,7 +253,8 @@ func (g *linearGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		}
 	})
 	sumBlocks(g.db.Data().([]float32), partial)
-	if g.pending = nil; g.defers {
+	g.pending = nil
+	if g.defers {
 		g.pending = &factors{x, dz}
 	} else {
 		g.weightGradient(factors{x, dz})

@@ -84,7 +84,8 @@ func (o *noise) draw() {
 
 // operands returns the inputs of the operation.
 func (o *noise) operands(in *inputs) (x, strength, bias []float32) {
-	if bias = o.zeros; bias == nil {
+	bias = o.zeros
+	if bias == nil {
 		bias = in.at(2, o.channels)
 	}
 	return in.at(0, o.rows*o.channels), in.at(1, o.channels), bias

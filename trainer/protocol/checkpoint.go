@@ -34,7 +34,8 @@ func parseCheckpoint(fields map[string]json.RawMessage) (name string, ok bool) {
 // CheckpointsAfter returns how many checkpoints a report names after the line with a number.
 func CheckpointsAfter(report []byte, number int64) (n int) {
 	for line := range bytes.Lines(report) {
-		if number--; number < 0 && bytes.Contains(line, []byte(`"checkpoint"`)) {
+		number--
+		if number < 0 && bytes.Contains(line, []byte(`"checkpoint"`)) {
 			fields, _ := DecodeObject(bytes.TrimSpace(line)) // a line that is no object has no keys
 			if _, is := parseCheckpoint(fields); is {
 				n++

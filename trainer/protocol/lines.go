@@ -197,7 +197,10 @@ func (l *Lines) fill() (restarted bool, err error) {
 		return false, io.EOF
 	}
 	_ = l.file.Close() // opened for reading: nothing to lose
-	l.file, l.buf, l.seen, l.skipping = nil, nil, 0, false
+	l.file = nil
+	l.buf = nil
+	l.seen = 0
+	l.skipping = false
 	l.offset, l.pos = 0, 0
 	return true, nil
 }

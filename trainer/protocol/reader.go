@@ -48,7 +48,8 @@ func (r *Reader) Next() (Record, error) {
 		r.line++
 		var rec Record
 		if err == nil {
-			if line = bytes.TrimSpace(line); len(line) == 0 {
+			line = bytes.TrimSpace(line)
+			if len(line) == 0 {
 				continue
 			}
 			rec, err = parseRecord(line, &r.count)
@@ -58,7 +59,8 @@ func (r *Reader) Next() (Record, error) {
 			rec = Record{Warning: fmt.Sprintf("skipped: %v", err)}
 		}
 		if errors.Is(err, errLineTooLong) {
-			if rec.End, rec.Error = truncatedEnd(r.lines.head); rec.End != nil || rec.Error != "" {
+			rec.End, rec.Error = truncatedEnd(r.lines.head)
+			if rec.End != nil || rec.Error != "" {
 				rec.Warning = fmt.Sprintf("truncated: %v", err)
 			}
 		}

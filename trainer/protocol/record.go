@@ -120,10 +120,14 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 			warnings = append(warnings, "metrics is not an object")
 		}
 	} else if printed := parseWorkers(fields, "printed"); printed != nil {
-		flat, understood, r.Printed = false, true, true
+		flat = false
+		understood = true
+		r.Printed = true
 		values, count = printed, new(counter) // reported points have a counter of their own
 	} else if logged := parseWorkers(fields, "logged"); logged != nil {
-		flat, understood, r.Logged = false, true, true
+		flat = false
+		understood = true
+		r.Logged = true
 		values, count = logged, new(counter)
 	}
 

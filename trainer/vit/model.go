@@ -257,11 +257,16 @@ func (w *network) result() (Result, error) {
 // forward pass and twice for the backward pass. The gradient of the images is not computed, and so does not
 // count.
 func (c *Config) FLOPs() float64 {
-	b, t, e, m := float64(c.BatchSize), float64(c.Tokens()), float64(c.EmbedDim), float64(c.MLPDim)
+	b := float64(c.BatchSize)
+	t := float64(c.Tokens())
+	e := float64(c.EmbedDim)
+	m := float64(c.MLPDim)
 	pixels := float64(c.PatchSize * c.PatchSize * c.Channels)
 	// The products of each layer: keys and values; queries, projection and MLP; and attention's own, for pairs
 	// of tokens.
-	kv, rest, pairs := b*t*2*e*e, b*t*(2*e*e+2*e*m), 2*b*t*t*e
+	kv := b * t * 2 * e * e
+	rest := b * t * (2*e*e + 2*e*m)
+	pairs := 2 * b * t * t * e
 	products := float64(c.ClassTokenLayer) * (kv + rest + pairs)
 	if !c.AllTokens { // in the last layer, all but keys and values is computed for one token of each image
 		products -= (rest + pairs) * (t - 1) / t

@@ -25,7 +25,9 @@ type part struct {
 
 // weightParts returns the parts of the model that hold weights.
 func (c *Config) weightParts() []part {
-	e, m, layers := float64(c.EmbedDim), float64(c.MLPDim), float64(c.ClassTokenLayer)
+	e := float64(c.EmbedDim)
+	m := float64(c.MLPDim)
+	layers := float64(c.ClassTokenLayer)
 	pixels := float64(c.PatchSize * c.PatchSize * c.Channels)
 	embedding := "embed_dim"
 	if c.EmbedDim == c.defaultEmbedDim() {
@@ -42,7 +44,9 @@ func (c *Config) weightParts() []part {
 // results returns a lower bound of what a batch keeps in memory for the backward pass:
 // its images and the results of the layers.
 func (c *Config) results() part {
-	e, m, layers := float64(c.EmbedDim), float64(c.MLPDim), float64(c.ClassTokenLayer)
+	e := float64(c.EmbedDim)
+	m := float64(c.MLPDim)
+	layers := float64(c.ClassTokenLayer)
 	image := float64(c.Channels * c.ImageSize * c.ImageSize)
 	// The last layer computes only keys and values for every token.
 	token := (layers-1)*(6*e+2*m) + 3*e

@@ -79,7 +79,8 @@ func (t *throttle) run(scan func()) bool {
 		return false
 	}
 	scan()
-	if t.scans++; t.scans > unconditional || t.scans > 1 && time.Since(began) > slow {
+	t.scans++
+	if t.scans > unconditional || t.scans > 1 && time.Since(began) > slow {
 		t.next = time.Now().Add(50 * time.Since(began))
 	}
 	return true
@@ -129,7 +130,8 @@ func (c *Checkout) set(w *watched, stamp, digest string) {
 	if w.stamp != "" {
 		w.writes++
 	}
-	if w.stamp, w.digest = stamp, digest; w.writes > 0 || digest != w.recorded.Digest {
+	w.stamp, w.digest = stamp, digest
+	if w.writes > 0 || digest != w.recorded.Digest {
 		c.vary(w)
 	}
 }
@@ -149,7 +151,8 @@ func (c *Checkout) Mismatch() string {
 		return ""
 	}
 	if c.lookAtCode(); !c.judged {
-		if c.judged, c.isOwn = true, c.isSubmitters(); c.isOwn {
+		c.judged, c.isOwn = true, c.isSubmitters()
+		if c.isOwn {
 			return ""
 		}
 		c.mismatch = c.compareRest()
@@ -168,7 +171,8 @@ func (c *Checkout) isSubmitters() bool {
 	unchanged, stamped := 0, 0
 	for _, w := range c.files {
 		if w.recorded.Role != sweeps.FileOfData && w.digest == w.recorded.Digest {
-			if unchanged++; w.stamp == w.recorded.Stamp {
+			unchanged++
+			if w.stamp == w.recorded.Stamp {
 				stamped++
 			}
 		}
@@ -237,7 +241,10 @@ func (c *Checkout) recordChanges() {
 			texts.Files = append(texts.Files, f)
 		}
 	}
-	if c.texts, c.isRecorded, c.recordings = nil, true, c.recordings+1; len(texts.Files) > 0 {
+	c.texts = nil
+	c.isRecorded = true
+	c.recordings = c.recordings + 1
+	if len(texts.Files) > 0 {
 		texts.Identify()
 		c.texts = &texts
 	}

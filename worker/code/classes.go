@@ -54,14 +54,16 @@ func sourcesOf(found []class) (files []command.Source) {
 func findClass(name string, files []command.Source, found []class) (c class) {
 	for _, f := range files {
 		for _, root := range importedFrom(f.Text, name, "") {
-			if c = defining(name, root); c.Text != nil {
+			c = defining(name, root)
+			if c.Text != nil {
 				return c
 			}
 		}
 	}
 	for _, f := range found {
 		for _, root := range importedFrom(f.Text, name, f.root) {
-			if c = defining(name, root); c.Text != nil {
+			c = defining(name, root)
+			if c.Text != nil {
 				return c
 			}
 		}

@@ -56,7 +56,8 @@ func (s Snapshot) Imports(python string, env []string) (found Imports, err error
 
 func hasPythonFiles(root string) (found bool) {
 	_ = filepath.WalkDir(root, func(path string, _ fs.DirEntry, _ error) error { // Python cannot import what is unreadable
-		if found = filepath.Ext(path) == ".py"; found {
+		found = filepath.Ext(path) == ".py"
+		if found {
 			return fs.SkipAll
 		}
 		return nil

@@ -71,10 +71,13 @@ func (p *Project) listRepository() bool {
 		return false
 	}
 	tracked, others, err := gitFiles(t.Root)
-	if t.Dir, t.Files = filepath.ToSlash(in), slices.Concat(tracked, others); err != nil || !t.covers() {
+	t.Dir, t.Files = filepath.ToSlash(in), slices.Concat(tracked, others)
+	if err != nil || !t.covers() {
 		return false
 	}
-	p.root, p.dir, p.tracked = t.Root, t.Dir, map[string]bool{}
+	p.root = t.Root
+	p.dir = t.Dir
+	p.tracked = map[string]bool{}
 	generated := map[string]bool{}
 	for i, name := range t.Files {
 		p.tracked[name] = i < len(tracked)
@@ -92,7 +95,8 @@ func (p *Project) listDirectories(isSkipped func(name string) bool) {
 	for left := maxCost; len(queue) > 0 && left > 0; queue = queue[1:] {
 		dir := queue[0]
 		entries, complete, _ := List(p.abs(dir), maxListed) // an error makes it incomplete
-		if left -= dirCost + len(entries); dir != "." && IsToolDir(p.abs(dir), entries) {
+		left -= dirCost + len(entries)
+		if dir != "." && IsToolDir(p.abs(dir), entries) {
 			continue
 		}
 		found := len(p.sources) + len(queue)

@@ -54,7 +54,8 @@ func (p *Program) Record(of Recording) sweeps.SourceText {
 	r.count = 0
 	for _, file := range of.Sent.Files {
 		name, err := filepath.Rel(project.root, filepath.Join(of.Sent.Root, file))
-		if name = filepath.ToSlash(name); err == nil && !project.isOutput(name) && !isSkipped(project.fromWork(name)) {
+		name = filepath.ToSlash(name)
+		if err == nil && !project.isOutput(name) && !isSkipped(project.fromWork(name)) {
 			r.add(project.fromWork(name), project.abs(name), sweeps.FileOfSnapshot)
 		}
 	}
@@ -87,7 +88,9 @@ func (r *recorder) add(name, file string, role sweeps.FileRole) {
 	f.Digest, f.Stamp, f.Executable = digest, stamp, info.Mode()&0o100 != 0
 	isText := int64(len(content)) == info.Size() && !slices.Contains(content, 0)
 	if isText && len(content) <= r.room && r.mayStore(f, file) {
-		f.Text, f.Omitted, r.room = string(content), false, r.room-len(content)
+		f.Text = string(content)
+		f.Omitted = false
+		r.room = r.room - len(content)
 	}
 	r.Files, r.count = append(r.Files, f), r.count+1
 }

@@ -56,7 +56,8 @@ func FindTree(dir string, own, data []string, limit int64) (Tree, error) {
 		return Tree{}, err
 	}
 	top, inGit := git(dir, "rev-parse", "--show-toplevel")
-	if top = filepath.FromSlash(strings.TrimRight(top, "\r\n")); inGit && top != "" {
+	top = filepath.FromSlash(strings.TrimRight(top, "\r\n"))
+	if inGit && top != "" {
 		t, err := gitTree(top, dir, data)
 		if err != nil {
 			return t, err

@@ -78,7 +78,8 @@ func (f *Follower) Printed(before Moment) (Inheritance, error) {
 			points = slices.DeleteFunc(points, func(earlier Placed) bool { return earlier.Metric == p.Metric })
 		}
 		t.join(&p) // for the step; the next attempt repeats the cut when it reads the report
-		if keptLast[p.Metric] = sure || p.Step <= before.Step; keptLast[p.Metric] {
+		keptLast[p.Metric] = sure || p.Step <= before.Step
+		if keptLast[p.Metric] {
 			points = append(points, p)
 		}
 	})

@@ -39,7 +39,11 @@ func search(name, dir, path string) (file string, err error) {
 		return found.file, nil
 	}
 	if file, err = lookProgram(name, dir, path); err == nil {
-		found.name, found.dir, found.path, found.file, found.at = name, dir, path, file, time.Now()
+		found.name = name
+		found.dir = dir
+		found.path = path
+		found.file = file
+		found.at = time.Now()
 	}
 	return file, err
 }

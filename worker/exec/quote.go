@@ -32,7 +32,8 @@ func QuoteOutput(text string, offset, around int, value float64, unit string) (l
 func shownLines(text string) (lines []string) {
 	for line := range strings.Lines(text) {
 		line = strings.TrimRight(line, "\r\n")
-		if line = quoteLine(line[strings.LastIndexByte(line, '\r')+1:]); line != "" {
+		line = quoteLine(line[strings.LastIndexByte(line, '\r')+1:])
+		if line != "" {
 			lines = append(lines, line)
 		}
 	}

@@ -94,7 +94,9 @@ func (t *Tail) spliceRecord(rec protocol.Record, points []protocol.Point) []prot
 		})
 	}
 	if rec.Resumed {
-		t.curves.Line, t.curves.Joined, t.curves.Restarted = rec.Line, nil, nil
+		t.curves.Line = rec.Line
+		t.curves.Joined = nil
+		t.curves.Restarted = nil
 	}
 	if rec.Continued {
 		t.curves.Continued, t.curves.Length = rec.Line, rec.Length
@@ -175,7 +177,8 @@ func (t *Tail) join(p *Placed) (kept []Placed, cut bool) {
 		if c.Restarted == nil {
 			c.Restarted = map[string]int{}
 		}
-		if c.Restarted[p.Metric] = len(curve); len(curve) == 1 && curve[0].Value == p.Value {
+		c.Restarted[p.Metric] = len(curve)
+		if len(curve) == 1 && curve[0].Value == p.Value {
 			c.Restarted[p.Metric] = 0
 		}
 	}
@@ -249,7 +252,8 @@ func (c *curves) release() error {
 
 func (c *curves) close() error {
 	replay := c.replay
-	if c.replay = nil; replay == nil {
+	c.replay = nil
+	if replay == nil {
 		return nil
 	}
 	return replay.Close()

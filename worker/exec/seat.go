@@ -107,7 +107,8 @@ func freePort() int {
 	}
 	const tries = 100
 	for range tries {
-		if seats.next++; seats.next >= lastPort {
+		seats.next++
+		if seats.next >= lastPort {
 			seats.next = firstPort
 		}
 		had := func(p place) bool { return p.port == seats.next }

@@ -40,7 +40,9 @@ func (b *Background) Observe(r Reading, trials []Trial) Reading {
 	r.Devices, r.Processes = slices.Clone(r.Devices), slices.Clone(r.Processes)
 	for i := range r.Devices {
 		d := &r.Devices[i]
-		h, hasTrial, others := b.devices[d.ID], assigned(d.ID, trials), r.foreign(d.ID, trials)
+		h := b.devices[d.ID]
+		hasTrial := assigned(d.ID, trials)
+		others := r.foreign(d.ID, trials)
 		h.observeUse(d, !hasTrial && (d.occupied() || len(others) > 0))
 		harmless, large := d.harmless(others, hasTrial)
 		h.crowded = slices.ContainsFunc(large, func(p Process) bool { return p.Memory >= maxContext && isVisible(p) })
@@ -74,7 +76,9 @@ func (h *history) observeUse(d *Device, byOthers bool) {
 
 // observeMemory records what remains of a device without a trial, given the memory of its harmless and its other processes.
 func (h *history) observeMemory(d Device, harmless, large int64) {
-	h.held, h.left, h.idlers = harmless, 0, 0
+	h.held = harmless
+	h.left = 0
+	h.idlers = 0
 	switch isIdle := d.Use != nil && *d.Use < idleUse; {
 	case large > 0 && isIdle && !d.Exclusive:
 		h.left, h.idlers = max(0, d.Memory-harmless-max(d.Used, large)), large

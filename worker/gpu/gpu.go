@@ -135,7 +135,8 @@ func (h *head) Write(p []byte) (int, error) {
 // firstLine is the first line that says something, for messages.
 func firstLine(s string) string {
 	for line := range strings.Lines(s) {
-		if line = strings.TrimSpace(line); line != "" {
+		line = strings.TrimSpace(line)
+		if line != "" {
 			return line[:min(len(line), 200)]
 		}
 	}

@@ -80,7 +80,9 @@ func Connect(place string) (*Client, []Attempt, error) {
 	for i := range w.Attempts { // before listen can receive their ends
 		if a := &w.Attempts[i]; a.Outcome == nil {
 			a.process = newProcess(c, a.Key, a.Dir)
-			a.process.pid, a.process.note, a.process.began = a.PID, a.Note, a.Began
+			a.process.pid = a.PID
+			a.process.note = a.Note
+			a.process.began = a.Began
 			close(a.process.answered)
 			c.procs[a.Key] = a.process
 		}
@@ -272,7 +274,10 @@ func newProcess(c *Client, key, dir string) *Process {
 }
 
 func (p *Process) setStarted(s started) {
-	p.pid, p.note, p.how, p.began = s.PID, s.Note, s.How, s.Began
+	p.pid = s.PID
+	p.note = s.Note
+	p.how = s.How
+	p.began = s.Began
 }
 
 func (p *Process) end(outcome sweeps.Outcome, ended time.Time) {

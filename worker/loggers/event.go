@@ -193,7 +193,8 @@ func scalarTensor(tensor []byte) (v float64, is bool) {
 		case 4: // the number as it is in memory
 			content = value
 		case 5, 6: // floats and doubles, packed or not
-			if content = value; value == nil {
+			content = value
+			if value == nil {
 				content = binary.LittleEndian.AppendUint64(nil, number)
 			}
 		case 7, 10: // integers

@@ -63,7 +63,8 @@ func (t *trial) findMissing() {
 	if t.missing != nil {
 		return
 	}
-	if t.missing = t.inheritedCurves(); len(t.missing) == 0 {
+	t.missing = t.inheritedCurves()
+	if len(t.missing) == 0 {
 		return
 	}
 	last := map[string]int64{}

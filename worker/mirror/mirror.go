@@ -130,12 +130,14 @@ func (m Mirror) plan(dir string, budget *int) []step {
 	for _, e := range entries {
 		mode, exists := own[e.Name()]
 		delete(own, e.Name())
-		if steps = append(steps, m.planEntry(path.Join(dir, e.Name()), e, mode, exists, budget)...); budget != nil && *budget < 0 {
+		steps = append(steps, m.planEntry(path.Join(dir, e.Name()), e, mode, exists, budget)...)
+		if budget != nil && *budget < 0 {
 			return nil
 		}
 	}
 	for name, mode := range own { // the project no longer has these
-		if name = path.Join(dir, name); mode&fs.ModeSymlink != 0 {
+		name = path.Join(dir, name)
+		if mode&fs.ModeSymlink != 0 {
 			if target, _ := os.Readlink(m.to(name)); target == m.from(name) {
 				steps = append(steps, step{remove, name})
 			}

@@ -149,7 +149,8 @@ func (p *Plan) namesCode(text, in string, depth int) bool {
 	for _, word := range strings.FieldsFunc(comment().ReplaceAllString(text, ""), func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'=[", r) }) {
 		name := filepath.Join(in, strings.TrimPrefix(word, "-r"))
 		if list, found := p.file(name); found {
-			if p.lists += list; depth > maxNesting || p.namesCode(list, filepath.Dir(name), depth+1) {
+			p.lists += list
+			if depth > maxNesting || p.namesCode(list, filepath.Dir(name), depth+1) {
 				return true
 			}
 			continue

@@ -28,7 +28,8 @@ func (t *Trial) Collision(completed bool) *Collision {
 	w := t.watcher
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if t.completed = completed; w.found != nil {
+	t.completed = completed
+	if w.found != nil {
 		return w.found
 	}
 	var c Collision
@@ -92,7 +93,8 @@ func (w *Watcher) isShared(f *file, kin []string, isFixed bool) bool {
 	}
 	for key := range f.any {
 		if t := w.trials[key]; t != nil && !t.running && (t.completed || t.values > f.firstAt || isFixed && t.values > 0) {
-			if writers++; !created[key] {
+			writers++
+			if !created[key] {
 				return true
 			}
 		}
@@ -163,7 +165,8 @@ func (w *Watcher) varyingValues() *strings.Replacer {
 	var texts []string
 	for _, values := range byName {
 		for value := range values {
-			if value = filepath.Base(value); len(values) > 1 && !numbered().MatchString(value) && value != "." {
+			value = filepath.Base(value)
+			if len(values) > 1 && !numbered().MatchString(value) && value != "." {
 				texts = append(texts, value, strings.ToLower(value), strings.ToUpper(value), strings.ToUpper(value[:1])+value[1:])
 			}
 		}

@@ -115,7 +115,8 @@ func New(cfg Config) *Watcher {
 func (w *Watcher) Begin(key sweeps.TrialKey, params sweeps.Params) *Trial {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.active++; w.active == 1 {
+	w.active++
+	if w.active == 1 {
 		w.events = newNotifier(w.changed, w.rescan)
 	}
 	w.scan(w.roots())
@@ -144,7 +145,8 @@ func (t *Trial) End() {
 	w.scan(w.roots())
 	t.noteReads()
 	t.running, t.ended = false, w.now()
-	if w.active--; w.active == 0 {
+	w.active--
+	if w.active == 0 {
 		w.events.close()
 		w.events = nil
 	}
@@ -202,10 +204,12 @@ func (t *Trial) RecordOverwrites(paths []string) {
 // and a parent of the project has many other files.
 func (w *Watcher) outsidePath(name string, value any) string {
 	path, _ := value.(string)
-	if name = strings.ToLower(name); strings.Contains(name, "cache") || strings.Contains(name, "data") || strings.Contains(path, "${") {
+	name = strings.ToLower(name)
+	if strings.Contains(name, "cache") || strings.Contains(name, "data") || strings.Contains(path, "${") {
 		return ""
 	}
-	if path = w.absolute(path); fileio.Contains(w.Root, path) || fileio.Contains(path, w.Root) {
+	path = w.absolute(path)
+	if fileio.Contains(w.Root, path) || fileio.Contains(path, w.Root) {
 		return ""
 	}
 	return path
@@ -335,7 +339,9 @@ func (w *Watcher) update(path string) {
 	if after, err := os.Stat(path); err == nil && after.ModTime().Equal(f.modified) {
 		f.samples++
 	}
-	f.content, f.replaced, f.unread = content, f.replaced || differs, false
+	f.content = content
+	f.replaced = f.replaced || differs
+	f.unread = false
 	f.noteWrite(during)
 	f.written = appendTime(f.written, w.now())
 	if w.model == "" && isModel(path) && fileio.Contains(w.Root, path) && !w.Outputs.Covers(w.relative(path)) {
@@ -344,7 +350,8 @@ func (w *Watcher) update(path string) {
 }
 
 func (f *file) noteWrite(during trialSet) {
-	if f.writes++; f.writes == 1 {
+	f.writes++
+	if f.writes == 1 {
 		f.first, f.any, f.all = during, trialSet{}, maps.Clone(during)
 	}
 	f.crowded = f.crowded || len(during) > 1

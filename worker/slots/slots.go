@@ -314,7 +314,8 @@ func (p *Pool) take(r *Request) {
 // countGPUs adds the request's GPU shares to the usage (sign 1) or subtracts them (sign -1). The caller holds mu.
 func (p *Pool) countGPUs(r *Request, sign int) {
 	for _, g := range r.gpus {
-		if p.gpus[g.GPU] += sign * g.Part; p.gpus[g.GPU] <= 0 {
+		p.gpus[g.GPU] += sign * g.Part
+		if p.gpus[g.GPU] <= 0 {
 			delete(p.gpus, g.GPU)
 		}
 	}

@@ -208,12 +208,14 @@ func (u *Uploader) upload(ctx context.Context, batch []gathered) (old bool) {
 	for _, g := range batch {
 		s := &g.at.gathering
 		if err != nil && !old {
-			if s.failed++; s.failed < MaxTries {
+			s.failed++
+			if s.failed < MaxTries {
 				continue
 			}
 			g.at.Log.Warn("uploading artifacts failed repeatedly; they remain in this worker's home directory", "files", len(g.files), "err", err)
 		}
-		if s.failed = 0; s.sent == nil {
+		s.failed = 0
+		if s.sent == nil {
 			s.sent = map[string]sentFile{}
 		}
 		for i, f := range g.files {

@@ -144,7 +144,9 @@ func recounted(before, after counters, params map[string]float64) (name, length 
 	for _, candidate := range slices.Sorted(maps.Keys(after)) {
 		old, now := before[candidate], after[candidate]
 		param := lengthIn(params, unitPattern().FindString(candidate))
-		total, last, gap := params[param], float64(now.Last), float64(now.Gap)
+		total := params[param]
+		last := float64(now.Last)
+		gap := float64(now.Gap)
 		if param == "" || last < total-gap || last >= total+gap {
 			continue
 		}

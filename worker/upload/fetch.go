@@ -49,7 +49,8 @@ func Fetch(ctx context.Context, t Transfer, digest, part string) error {
 		if err == nil {
 			return nil
 		}
-		if _ = os.Remove(part); damaged > 0 {
+		_ = os.Remove(part)
+		if damaged > 0 {
 			return err
 		}
 	}

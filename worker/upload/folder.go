@@ -46,7 +46,8 @@ func (at *Attempt) announceFolder(ended bool) error {
 	if !final && at.isCurrent(l.written) {
 		return nil
 	}
-	if at.saving.announcing = l.written; !ended {
+	at.saving.announcing = l.written
+	if !ended {
 		at.noteRest()
 	}
 	at.sightings() // a value that is first seen after the announcement would get its time
@@ -182,7 +183,9 @@ func (at *Attempt) lastActive() time.Time {
 func (at *Attempt) savedBeforeExit(written time.Time) bool {
 	const dying = 250 * time.Millisecond // a process that does not handle SIGTERM is dead after this long
 	at.up.mu.Lock()
-	out, signaled, ended := *at.outcome, at.signaled, at.ended
+	out := *at.outcome
+	signaled := at.signaled
+	ended := at.ended
 	at.up.mu.Unlock()
 	if signaled.IsZero() {
 		return out.ExitCode == 0

@@ -127,7 +127,8 @@ func (at *Attempt) list(root string, visit func(path string, info fs.FileInfo)) 
 			return nil //nolint:nilerr // likewise
 		}
 		modified := info.ModTime()
-		if l.entries++; !d.Type().IsRegular() {
+		l.entries++
+		if !d.Type().IsRegular() {
 			modified = time.Time{} // a restored link has no time of its own
 		} else if l.size += info.Size(); visit != nil {
 			visit(path, info)
@@ -187,14 +188,16 @@ func (at *Attempt) noteWrite(path string, before, size int64) {
 		g = &growth{Since: time.Now(), counted: now, checked: now}
 		s.growing[path] = g
 	}
-	if g.size, g.tail = size, tail; g.appends >= logAppends {
+	g.size, g.tail = size, tail
+	if g.appends >= logAppends {
 		return
 	}
 	if now != g.checked && at.pointsAfter(g.counted, logsFile) {
 		g.counted = now
 		g.appends++
 	}
-	if g.checked = now; time.Since(g.Since) > at.up.staleAfter() { // some scripts report a value only at their end
+	g.checked = now
+	if time.Since(g.Since) > at.up.staleAfter() { // some scripts report a value only at their end
 		g.appends = logAppends
 	}
 	if g.appends >= logAppends {

@@ -166,7 +166,8 @@ func (d *localDir) snapshot() (s *snapshot, err error) {
 		s.file = d.path + packedSuffix
 		return s, s.identify(*d.Packed, nil)
 	}
-	if s.lines = d.lines; s.lines == nil {
+	s.lines = d.lines
+	if s.lines == nil {
 		if s.lines, err = os.ReadFile(d.path + reportSuffix); err != nil {
 			return nil, err
 		}

@@ -179,7 +179,8 @@ func (c resumedCurve) addedLength(params map[string]float64) (name string, end f
 	length, end := params[name], position(c.own[len(c.own)-1])
 	gap := 0.0 // between two reports
 	for _, p := range slices.Backward(c.own) {
-		if gap = end - position(p); gap != 0 {
+		gap = end - position(p)
+		if gap != 0 {
 			break
 		}
 	}

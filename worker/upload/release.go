@@ -114,7 +114,11 @@ func (at *Attempt) changedSinceRestore(l listing) bool {
 
 // describe makes a snapshot the directory's checkpoint.
 func (d *localDir) describe(s *snapshot) {
-	d.Complete, d.Name, d.Step, d.Tentative, d.lines = true, s.Name, s.Step, s.ckpt.Tentative, s.lines
+	d.Complete = true
+	d.Name = s.Name
+	d.Step = s.Step
+	d.Tentative = s.ckpt.Tentative
+	d.lines = s.lines
 	d.Unclear, d.Pairing = s.ckpt.Unclear, s.ckpt.Pairing
 	if v := s.ckpt.Value; !math.IsNaN(v) && !math.IsInf(v, 0) {
 		d.Value = &v

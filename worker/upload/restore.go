@@ -39,7 +39,8 @@ func (at *Attempt) Restore(ctx context.Context, start wire.Start) error {
 	}
 	at.up.mu.Lock()
 	defer at.up.mu.Unlock()
-	if at.unrestored = true; !unusable {
+	at.unrestored = true
+	if !unusable {
 		return fmt.Errorf("worker %s cannot restore the checkpoint: %w", at.up.Name, err)
 	}
 	at.unusable = start.From.Digest

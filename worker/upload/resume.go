@@ -60,7 +60,8 @@ func (at *Attempt) noteRestored(from sweeps.Checkpoint, local string) error {
 	}
 	r.Report = int64(len(lines))
 	r.Signature = at.list(at.CheckpointDir, func(_ string, info fs.FileInfo) {
-		if r.Written = later(r.Written, info.ModTime()); !hasLogName(info.Name()) {
+		r.Written = later(r.Written, info.ModTime())
+		if !hasLogName(info.Name()) {
 			r.Largest = max(r.Largest, info.Size())
 		}
 	}).signature

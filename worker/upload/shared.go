@@ -96,7 +96,10 @@ func (u *Uploader) collectShared(ctx context.Context) error {
 func (u *Uploader) probe(mayCreate bool) (*sharedstore.Store, sharedstore.Report) {
 	s := &u.sharing
 	s.mu.Lock()
-	r, own, failure, need := sharedstore.Report{Dir: s.dir}, s.own, s.failure, s.need
+	r := sharedstore.Report{Dir: s.dir}
+	own := s.own
+	failure := s.failure
+	need := s.need
 	s.mu.Unlock()
 	if r.Dir == "" {
 		return nil, r
@@ -137,7 +140,8 @@ func (u *Uploader) reportShared(ctx context.Context) (store *sharedstore.Store, 
 	for again := true; again; {
 		created := orders.MayCreate
 		var r sharedstore.Report
-		if store, r = u.probe(created); store != nil {
+		store, r = u.probe(created)
+		if store != nil {
 			_, own, _ := s.place()
 			if files, err := store.List(own); err == nil {
 				r.Listed, r.Files = own, files
@@ -162,7 +166,9 @@ func (u *Uploader) reportShared(ctx context.Context) (store *sharedstore.Store, 
 			dir, store = "", nil
 		}
 		again = dir != "" && (dir != s.dir || orders.Namespace != s.own || orders.MayCreate && !created)
-		s.dir, s.own, s.answered = dir, orders.Namespace, s.answered || !again
+		s.dir = dir
+		s.own = orders.Namespace
+		s.answered = s.answered || !again
 		s.reported = sharedstore.Report{Dir: r.Dir, Store: r.Store, Problem: r.Problem}
 		s.mu.Unlock()
 	}
@@ -193,7 +199,8 @@ func (u *Uploader) noteShared(failure error, need int64) {
 	if (s.failure == nil) != (failure == nil) || (s.need == 0) != (need == 0) {
 		nudge(s.due)
 	}
-	if s.failure = failure; need == 0 || s.need == 0 { // a warning should not change with every checkpoint
+	s.failure = failure
+	if need == 0 || s.need == 0 { // a warning should not change with every checkpoint
 		s.need = need
 	}
 }
@@ -300,7 +307,8 @@ func (at *Attempt) keepStaged(s *snapshot) {
 			err = errors.Join(from.CopyTo(context.Background(), to, s.staged.Size), to.Sync(), to.Close())
 		}
 	}
-	if s.file = at.packedFile(); err != nil {
+	s.file = at.packedFile()
+	if err != nil {
 		at.Log.Warn("cannot keep a checkpoint that the coordinator has not acknowledged", "step", s.Step, "err", err)
 		s.removeCopy()
 		at.saving.last = nil // its directory is kept, but not as a complete checkpoint

@@ -87,7 +87,8 @@ func (at *Attempt) lookForValues(ended bool) sightings {
 		if st, err := os.Stat(exec.ParamsFile(at.Dir)); err == nil { // an agent that adopts the attempt has not seen its beginning
 			w.began = st.ModTime()
 		}
-		if w.looked = w.began; sizes.Report > 0 {
+		w.looked = w.began
+		if sizes.Report > 0 {
 			w.read, err = at.Output.PositionAt(exec.Moment{Report: at.restored().Report})
 		}
 	}
@@ -118,7 +119,8 @@ func (at *Attempt) readValues(w *watching, now time.Time, ended bool) error {
 		if err != nil {
 			return err
 		}
-		if w.read = b.Next; len(b.Points) == 0 {
+		w.read = b.Next
+		if len(b.Points) == 0 {
 			break
 		}
 		logger, _ := b.Next.Unprinted(at.Task.Objective)
@@ -127,7 +129,8 @@ func (at *Attempt) readValues(w *watching, now time.Time, ended bool) error {
 			if p.Metric != at.Task.Objective || p.Partial {
 				continue
 			}
-			if repeated = repeated || p.Anew; repeated {
+			repeated = repeated || p.Anew
+			if repeated {
 				seen.count, w.best = 0, math.NaN()
 			}
 			seen = sighting{Point: p, count: seen.count + 1, improves: at.Task.Goal != "" && at.Task.Goal.Better(p.Value, w.best)}
@@ -142,7 +145,8 @@ func (at *Attempt) readValues(w *watching, now time.Time, ended bool) error {
 	}
 	if seen.count > 0 {
 		seen.latest = exec.LastWritten(at.Dir)
-		if seen.earliest = w.looked.Add(instant); seen.earliest.After(seen.latest) {
+		seen.earliest = w.looked.Add(instant)
+		if seen.earliest.After(seen.latest) {
 			seen.earliest = seen.latest
 		}
 		w.add(seen)

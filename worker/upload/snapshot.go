@@ -82,7 +82,9 @@ func (at *Attempt) takeSnapshot(ctx context.Context, written time.Time, running 
 		if s.last.unstage(); s.last != nil && s.last.file != next.file {
 			s.last.removeCopy()
 		}
-		s.announced, s.last, s.failed = nil, next, 0
+		s.announced = nil
+		s.last = next
+		s.failed = 0
 		return
 	}
 	level := at.Log.Warn

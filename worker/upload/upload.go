@@ -205,7 +205,9 @@ func (at *Attempt) End(out sweeps.Outcome, ran, untouched bool) {
 		artifacts = last
 	}
 	at.set(func() {
-		at.outcome, at.ended, at.ran = &out, time.Now(), ran
+		at.outcome = &out
+		at.ended = time.Now()
+		at.ran = ran
 		at.checkpoint, at.artifacts, at.neededLast = checkpoint, artifacts, checkpoint == last
 	})
 	if checkpoint == last {
@@ -225,7 +227,8 @@ func (at *Attempt) Done() bool {
 // Forget says that nobody needs anything more of the attempt.
 func (at *Attempt) Forget() {
 	at.set(func() {
-		if at.forgotten = true; at.cancel != nil {
+		at.forgotten = true
+		if at.cancel != nil {
 			at.cancel()
 		}
 	})
@@ -234,7 +237,8 @@ func (at *Attempt) Forget() {
 // Resend says that the coordinator was restored from a backup, and may lack the checkpoint that it has acknowledged.
 func (at *Attempt) Resend() {
 	at.set(func() {
-		if at.resend = true; at.neededLast {
+		at.resend = true
+		if at.neededLast {
 			at.checkpoint = last
 		}
 	})

@@ -97,7 +97,8 @@ func traffic() int64 {
 	for line := range strings.Lines(string(b)) {
 		name, rest, ok := strings.Cut(line, ":")
 		f := strings.Fields(rest)
-		if name = strings.TrimSpace(name); !ok || name == "lo" || len(f) < 9 {
+		name = strings.TrimSpace(name)
+		if !ok || name == "lo" || len(f) < 9 {
 			continue
 		}
 		carried := number(f[0]) + number(f[8])

@@ -193,7 +193,9 @@ func (of *measured) due(now time.Time, t Trial) (points []sweeps.Point) {
 	for _, u := range sweeps.Usage {
 		if v := of.values[u.Name]; v != nil && v.weight > 0 {
 			points = append(points, sweeps.Point{Metric: u.Name, Step: int64(age.Seconds()), Value: v.sum / v.weight, Time: now, Anew: !v.begun && !of.late})
-			v.sum, v.weight, v.begun = 0, 0, true
+			v.sum = 0
+			v.weight = 0
+			v.begun = true
 		}
 	}
 	return points

@@ -29,7 +29,8 @@ func (v *View) build(p Project) (err error) {
 			continue
 		}
 		// A loader may lie in a dataset that is too large to mirror. Its data matters more than its own path.
-		if sources[name] = true; i == 0 || !command.IsDataName(path.Base(path.Dir(name))) || v.Outputs.Covers(name) {
+		sources[name] = true
+		if i == 0 || !command.IsDataName(path.Base(path.Dir(name))) || v.Outputs.Covers(name) {
 			need(path.Dir(name))
 		}
 	}

@@ -42,7 +42,8 @@ func (s *state) eachHidden(visit func(name string, info fs.FileInfo)) (more bool
 			if !isOutput && !leadsToOutput || e.Name() == "__pycache__" {
 				continue
 			}
-			if left--; left < 0 {
+			left--
+			if left < 0 {
 				return true
 			}
 			switch info, err := os.Stat(s.inProject(name)); {

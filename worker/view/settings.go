@@ -52,7 +52,8 @@ func (v *View) Unread() (file string, keys []string) {
 		}
 	}
 	for _, name := range unread {
-		if keys = slices.DeleteFunc(slices.Clone(v.Edited[name]), func(key string) bool { return slices.Contains(delivered, key) }); len(keys) > 0 {
+		keys = slices.DeleteFunc(slices.Clone(v.Edited[name]), func(key string) bool { return slices.Contains(delivered, key) })
+		if len(keys) > 0 {
 			return nameIn(v.Dir(), v.inView(name)), keys
 		}
 	}

@@ -211,7 +211,8 @@ func (a *artifacts) answer(name string, q query, project object, to func(parts .
 		}
 		of := object{"artifact": nil, "artifactCollectionMembership": nil, "artifactCollection": nil}
 		maps.Copy(of, project)
-		if v = a.byName(wanted); v != nil {
+		v = a.byName(wanted)
+		if v != nil {
 			of["artifact"], of["artifactCollectionMembership"] = view(v), member(view(v))
 			of["artifactCollection"] = object{"__typename": "ArtifactSequence", "name": v.Name, "artifactMembership": member(view(v))}
 		}

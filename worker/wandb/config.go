@@ -43,7 +43,8 @@ func encodeConfig(params sweeps.Params) []byte {
 // as a text and only 1.0e-7 as a number. It also refuses some characters that JSON allows in strings.
 func appendYAML(b []byte, v any) []byte {
 	from := len(b)
-	if b = sweeps.AppendJSON(b, v); !slices.ContainsFunc(b[from:], func(c byte) bool { return c == 'e' || c > '~' }) {
+	b = sweeps.AppendJSON(b, v)
+	if !slices.ContainsFunc(b[from:], func(c byte) bool { return c == 'e' || c > '~' }) {
 		return b // most values
 	}
 	text := string(b[from:])

@@ -62,7 +62,8 @@ func (t *trial) take(id string, files map[string]json.RawMessage, complete bool)
 		t.mu.Unlock() // the trial may be stopped meanwhile
 		steps := stepsOf(t.dir, id)
 		t.mu.Lock()
-		if r.steps = steps; t.report == "" {
+		r.steps = steps
+		if t.report == "" {
 			return true, nil
 		}
 	}

@@ -162,9 +162,12 @@ func (d *download) transfer(ctx context.Context) error {
 		// Progress means more bytes than ever before. A server that cannot resume and always breaks the connection
 		// would otherwise send bytes for ever.
 		if d.have > most {
-			most, failures, wait = d.have, 0, d.pause
+			most = d.have
+			failures = 0
+			wait = d.pause
 		}
-		if failures++; failures >= attempts {
+		failures++
+		if failures >= attempts {
 			return fmt.Errorf("download %s: gave up after %d attempts: %w%s; hint: try again later or from a mirror (--url)", d.url, failures, err, kept)
 		}
 		pause := wait

@@ -149,7 +149,9 @@ func (c *cuda) capability() int {
 // load takes the PTX of the highest compute capability that the GPU supports. The driver compiles it, and caches
 // the result for other processes of the user.
 func (c *cuda) load(code wire.Code) error {
-	have, best, least := c.capability(), 0, 0
+	have := c.capability()
+	best := 0
+	least := 0
 	for needs := range code.PTX {
 		if needs <= have {
 			best = max(best, needs)

@@ -92,10 +92,12 @@ func openOpenCL() (driver, error) {
 		return nil, err
 	}
 	var code int32
-	if o.context = o.CreateContext(nil, 1, &o.device, 0, 0, &code); code != 0 {
+	o.context = o.CreateContext(nil, 1, &o.device, 0, 0, &code)
+	if code != 0 {
 		return nil, failed("opening "+o.about().Name, code)
 	}
-	if o.queue = o.CreateCommandQueue(o.context, o.device, 0, &code); code != 0 {
+	o.queue = o.CreateCommandQueue(o.context, o.device, 0, &code)
+	if code != 0 {
 		o.close()
 		return nil, failed("opening "+o.about().Name, code)
 	}
@@ -141,7 +143,8 @@ func (o *openCL) load(code wire.Code) error {
 	pin.Pin(first)
 	defer pin.Unpin()
 	var e int32
-	if o.program = o.CreateProgramWithSource(o.context, 1, &first, nil, &e); e != 0 {
+	o.program = o.CreateProgramWithSource(o.context, 1, &first, nil, &e)
+	if e != 0 {
 		return failed("loading the kernels", e)
 	}
 	if e := o.BuildProgram(o.program, 1, &o.device, "-cl-std=CL1.2", 0, 0); e != 0 {
@@ -180,7 +183,8 @@ func (o *openCL) launch(l *launch) error {
 	k, ok := o.kernels[l.kernel]
 	if !ok {
 		var code int32
-		if k = o.CreateKernel(o.program, l.kernel, &code); code != 0 {
+		k = o.CreateKernel(o.program, l.kernel, &code)
+		if code != 0 {
 			return failed("kernel "+l.kernel, code)
 		}
 		o.kernels[l.kernel] = k

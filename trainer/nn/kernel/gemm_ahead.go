@@ -40,7 +40,8 @@ func (a *prefetcher) piece(rounds int, idle *float32) (*float32, int) {
 	for i := range a.todo {
 		if r := &a.todo[i]; r.rows > 0 {
 			p := &r.x[a.next*r.ld]
-			if a.next++; a.next == r.rows {
+			a.next++
+			if a.next == r.rows {
 				r.rows, a.next = 0, 0
 			}
 			return p, ceilDiv(4*r.row, rounds)

@@ -35,7 +35,8 @@ func parallel(threads, n, grain int, f func(lo, hi int)) {
 	}
 	grain = max(grain, 1)
 	chunks := (n-1)/grain + 1
-	if threads = min(threads, chunks); threads <= 1 {
+	threads = min(threads, chunks)
+	if threads <= 1 {
 		for lo := 0; lo < n; lo += grain {
 			f(lo, min(lo+grain, n))
 		}
