@@ -83,7 +83,9 @@ func (m model) problem(name string) (*Problem, error) {
 	var scaled, curves [][]float64
 	for _, t := range m.Trials {
 		point, curve := t[:len(m.Space)], t[len(m.Space):]
-		points, scaled, curves = append(points, point), append(scaled, m.scaled(point)), append(curves, curve)
+		points = append(points, point)
+		scaled = append(scaled, m.scaled(point))
+		curves = append(curves, curve)
 	}
 	trees := plant(scaled, curves)
 	p.Loss = func(at search.Point) float64 { return slices.Min(trees.curve(m.scaled(at))) }

@@ -46,8 +46,9 @@ func newTable(csv string) *table {
 		row := make([]float64, last)
 		for i, field := range fields[:last] {
 			v, err := strconv.ParseFloat(field, 64)
-			if err != nil || i == last-1 && fields[last] != "finished" {
-				v = math.NaN() // it diverged
+			diverged := i == last-1 && fields[last] != "finished"
+			if err != nil || diverged {
+				v = math.NaN()
 			}
 			row[i] = v
 		}

@@ -24,7 +24,8 @@ func Verdicts(rows []Row) (verdicts []Verdict) {
 		}
 		v := Verdict{Parallel: r.Parallel, Method: r.Method}
 		for _, other := range rows {
-			if other.Parallel != r.Parallel || own(other.Method) && other.Method != "random" {
+			isBaseline := !own(other.Method) || other.Method == "random"
+			if other.Parallel != r.Parallel || !isBaseline {
 				continue
 			}
 			if other.Problem == All {

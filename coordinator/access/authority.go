@@ -136,7 +136,9 @@ func serial() *big.Int {
 // sign issues a certificate of the authority.
 func (a *Authority) sign(c *x509.Certificate, public any, life time.Duration) ([]byte, error) {
 	now := a.now()
-	c.SerialNumber, c.NotBefore, c.NotAfter = serial(), now.Add(-clockSkew), now.Add(life)
+	c.SerialNumber = serial()
+	c.NotBefore = now.Add(-clockSkew)
+	c.NotAfter = now.Add(life)
 	c.KeyUsage = x509.KeyUsageDigitalSignature
 	return x509.CreateCertificate(rand.Reader, c, a.cert, public, a.key)
 }

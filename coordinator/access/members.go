@@ -176,7 +176,7 @@ func (a *Authority) restore(cert *x509.Certificate) (*member, error) {
 func validID(id string) bool {
 	rest, ok := strings.CutPrefix(id, "m-")
 	_, err := hex.DecodeString(rest)
-	return id == "owner" || ok && err == nil && rest != ""
+	return id == "owner" || (ok && err == nil && rest != "")
 }
 
 // SpeakFor returns an error if the member may not act for a worker. The first member that acts for a worker is the only
@@ -234,7 +234,8 @@ func (a *Authority) Revoke(name string) (tokens []sweeps.JoinToken, members []sw
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, m := range a.members.all {
-		if m.ID != name && m.Name != name || !m.Revoked.IsZero() || m.Role == sweeps.RoleOwner {
+		isNamed := m.ID == name || m.Name == name
+		if !isNamed || !m.Revoked.IsZero() || m.Role == sweeps.RoleOwner {
 			continue
 		}
 		if err := a.end(m); err != nil {
@@ -243,7 +244,11 @@ func (a *Authority) Revoke(name string) (tokens []sweeps.JoinToken, members []sw
 		members = append(members, a.members.all[m.ID].Member)
 	}
 	for id, t := range a.tokens.all {
-		if t.ID != name && t.Name != name && !slices.ContainsFunc(members, func(m sweeps.Member) bool { return m.Role != sweeps.RoleWorker && m.Token == id || m.ID == t.By }) {
+		isHeldBy := func(m sweeps.Member) bool {
+			userJoinedWithIt := m.Role != sweeps.RoleWorker && m.Token == id
+			return userJoinedWithIt || m.ID == t.By
+		}
+		if t.ID != name && t.Name != name && !slices.ContainsFunc(members, isHeldBy) {
 			continue
 		}
 		if err := a.tokens.remove(id); err != nil {

@@ -27,8 +27,9 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) err
 		Shortlist: r.GetShortlist(),
 	}
 	byColumn := r.GetByColumn() && !q.Grouped()
-	if n := r.GetLimit(); n > 0 && n < wire.MaxAnswer || q.Grouped() || byColumn {
-		q.Limit = int(n)
+	isBelowMax := r.GetLimit() > 0 && r.GetLimit() < wire.MaxAnswer
+	if isBelowMax || q.Grouped() || byColumn {
+		q.Limit = int(r.GetLimit())
 	}
 	if len(records) > 1 && !q.Grouped() && !byColumn {
 		return fmt.Errorf("%w: a query over several sweeps requires the columnar format", sweeps.ErrInvalid)

@@ -190,7 +190,8 @@ func prune(dir string, names []string, now time.Time) error {
 	for i, name := range names {
 		at, _ := time.Parse(nameLayout, name) // as it was listed
 		lastOfDay := i+1 == len(names) || names[i+1][:len(time.DateOnly)] != name[:len(time.DateOnly)]
-		if i >= len(names)-keepLast || lastOfDay && now.Sub(at) < keepDays*24*time.Hour {
+		isRecentDaily := lastOfDay && now.Sub(at) < keepDays*24*time.Hour
+		if i >= len(names)-keepLast || isRecentDaily {
 			kept = append(kept, name)
 		} else {
 			old = append(old, name)

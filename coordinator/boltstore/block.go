@@ -205,7 +205,9 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 			return nil, errCorrupt
 		}
 		for i, n := range kinds {
-			block[i].part, block[i].final, block[i].rewound = n != 0 && n != 2 && n != 3, n == 2, n == 3
+			block[i].part = n != 0 && n != 2 && n != 3
+			block[i].final = n == 2
+			block[i].rewound = n == 3
 		}
 	}
 	if version >= epochVersion {
@@ -258,7 +260,7 @@ func (d *decoder) readValues(block []point, scratch []int64) bool {
 	return true
 }
 
-func validWay(way byte) bool { return way <= decimals || way >= byBits && way < 2*byBits }
+func validWay(way byte) bool { return way <= decimals || (way >= byBits && way < 2*byBits) }
 
 // powers of ten; all of them are exact.
 var pow10 = func() (p [decimals + 1]float64) {

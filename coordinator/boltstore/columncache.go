@@ -178,7 +178,8 @@ func (c *columnCache) load(last, noted uint64) (err error) {
 		return err
 	}
 	closed := (ended.kind == entryClosed || ended.kind == entrySynced) && ended.tx == last
-	if !closed && (noted != last || !complete) || newest > last {
+	isCurrent := closed || (noted == last && complete)
+	if !isCurrent || newest > last {
 		return errStaleColumns
 	}
 	for _, list := range c.sweeps {
@@ -323,7 +324,9 @@ func (c *columnCache) add(k cachedBatch) bool {
 	for i > 0 && list[i-1].from >= k.from {
 		i--
 	}
-	if i > 0 && list[i-1].to > k.from || i < len(list) && list[i].from < k.to {
+	overlapsPrevious := i > 0 && list[i-1].to > k.from
+	overlapsNext := i < len(list) && list[i].from < k.to
+	if overlapsPrevious || overlapsNext {
 		return false
 	}
 	c.sweeps[k.number] = slices.Insert(list, i, k)

@@ -317,7 +317,9 @@ func (s *scanner) row(tx *bbolt.Tx, number uint32, index int64, record []byte, e
 	}
 	var reused []byte
 	if version >= 3 && d.bool() {
-		latest.Sweep, latest.Index, latest.Attempt = sweeps.SweepID(d.string()), d.varint(), int(d.varint())
+		latest.Sweep = sweeps.SweepID(d.string())
+		latest.Index = d.varint()
+		latest.Attempt = int(d.varint())
 		reused = strconv.AppendInt(append(append(reused, d.block()...), '/'), latest.Index, 10)
 		reused = strconv.AppendInt(append(reused, '#'), int64(latest.Attempt), 10)
 	}
@@ -338,7 +340,9 @@ func (s *scanner) row(tx *bbolt.Tx, number uint32, index int64, record []byte, e
 			if err != nil {
 				return err
 			}
-			s.run, s.code, s.gpu = string(run), known.Code, known.Devices()
+			s.run = string(run)
+			s.code = known.Code
+			s.gpu = known.Devices()
 		}
 	}
 	if version >= 5 {

@@ -112,8 +112,9 @@ func newPoints(tx *bbolt.Tx, batches []curves.Batch) (next []int64, work map[str
 	for i, b := range batches {
 		number := numberOf(numbers, b.Ref.Sweep)
 		if number == 0 {
-			if b.First != 0 && b.First != curves.Behind || len(b.Points) == 0 {
-				continue // a gap, or an empty batch
+			leavesGap := b.First != 0 && b.First != curves.Behind
+			if leavesGap || len(b.Points) == 0 {
+				continue
 			}
 			if number, err = assignNumber(numbers, b.Ref.Sweep); err != nil {
 				return nil, nil, err

@@ -166,7 +166,9 @@ func readShort(b []byte) (key streamKey, at time.Time, text, next []byte) {
 
 func (g *group) note(key streamKey, at time.Time, from int64, size int) {
 	l := g.streams[key]
-	l.size, l.at, l.parts = l.size+int64(size), at, append(l.parts, logPart{from, int32(size)})
+	l.size += int64(size)
+	l.at = at
+	l.parts = append(l.parts, logPart{from, int32(size)})
 	g.streams[key] = l
 }
 

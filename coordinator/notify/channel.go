@@ -50,7 +50,7 @@ func ParseChannel(target string) (Channel, error) {
 	if !named {
 		kind, plain = "", scheme
 	}
-	if !isURL || plain != "https" && plain != "http" {
+	if !isURL || (plain != "https" && plain != "http") {
 		return Channel{target: target}, nil
 	}
 	u, err := url.Parse(plain + "://" + rest)

@@ -103,7 +103,10 @@ func (n *Notifier) notifyChanges(before, now *sweeps.Sweep) {
 	paused := now.State == sweeps.SweepPaused && before.State != sweeps.SweepPaused
 	failed := now.Counts.Failed > 0 && before.Counts.Failed == 0
 	over := now.State.Terminal() && !before.State.Terminal()
-	if !paused && !failed && !over || now.State.Terminal() && n.endNotified(now) { // an older record may arrive after the end
+	if !paused && !failed && !over {
+		return
+	}
+	if now.State.Terminal() && n.endNotified(now) { // an older record may arrive after the end
 		return
 	}
 	file, _, err := spec.ReadSweep(now)

@@ -102,10 +102,11 @@ func testFinishedModel(t *testing.T, s coordinator.Store) {
 		for i, id := range ids {
 			want := false
 			for sweep, in := range of {
-				want = want || in && model[sweep][id]
+				want = want || (in && model[sweep][id])
 			}
 			tr := found[i]
-			if (tr != nil) != want || tr != nil && (tr.ID != id || !of[tr.Sweep] || tr.State != sweeps.TrialFinished) {
+			isWrong := tr != nil && (tr.ID != id || !of[tr.Sweep] || tr.State != sweeps.TrialFinished)
+			if (tr != nil) != want || isWrong {
 				t.Errorf("finished %s of %v: %v, want one: %v", id, of, tr, want)
 			}
 		}

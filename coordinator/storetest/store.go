@@ -207,7 +207,9 @@ func testReplace(t *testing.T, s coordinator.Store) {
 	sw.State = sweeps.SweepFinished
 	sw.Next = 4
 	sw.Counts.Finished = 1
-	tr.State, tr.Outcome, tr.Ended = sweeps.TrialFinished, sweeps.Outcome{Class: sweeps.ClassOK}, epoch.Add(time.Minute)
+	tr.State = sweeps.TrialFinished
+	tr.Outcome = sweeps.Outcome{Class: sweeps.ClassOK}
+	tr.Ended = epoch.Add(time.Minute)
 	commit(t, s, sw, tr)
 	list, err := s.Sweeps()
 	if err != nil {

@@ -117,7 +117,7 @@ func (d *datasets) get(c *coordinator.Coordinator, name string) (*dataset, error
 	p := d.slot(sw.ID)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if old := p.data; old != nil && old.from == c && reflect.DeepEqual(old.annotations, annotations) && (old.same(sw) || !sw.State.Terminal() && (time.Since(old.read) < freshFor || old.rest.left() > 0)) {
+	if old := p.data; old != nil && old.from == c && reflect.DeepEqual(old.annotations, annotations) && old.isRecentEnough(sw) {
 		return old, nil
 	}
 	file, err := spec.Parse(sw.Source, sw.File)
@@ -170,6 +170,14 @@ func (d *datasets) joint(c *coordinator.Coordinator, names []string) (*dataset, 
 		p.data = next
 	}
 	return p.data, nil
+}
+
+// isRecentEnough reports whether the dataset may still answer questions about the sweep.
+func (d *dataset) isRecentEnough(sw *sweeps.Sweep) bool {
+	if sw.State.Terminal() {
+		return d.same(sw)
+	}
+	return time.Since(d.read) < freshFor || d.rest.left() > 0
 }
 
 // same reports whether the sweep has ended, and has not changed since its trials were read.

@@ -36,7 +36,8 @@ type accountKey struct{}
 // every caller.
 func (s *Server) caller(r *http.Request) (sweeps.Member, error) {
 	var account access.Account
-	if look, ok := r.Context().Value(accountKey{}).(func() access.Account); ok && (s.opt.OwnAccount && s.direct(r) || s.opt.Access == nil) {
+	usesAccount := (s.opt.OwnAccount && s.direct(r)) || s.opt.Access == nil
+	if look, ok := r.Context().Value(accountKey{}).(func() access.Account); ok && usesAccount {
 		account = look()
 	}
 	switch {
@@ -56,7 +57,10 @@ func (s *Server) caller(r *http.Request) (sweeps.Member, error) {
 
 // direct reports whether a request comes from this machine, and not through the reverse proxy. The proxy's account says nothing about its user.
 func (s *Server) direct(r *http.Request) bool {
-	return s.opt.Public == nil || !s.publicHost(r.Host) && net.ParseIP(hostName(r.RemoteAddr)).IsLoopback()
+	if s.opt.Public == nil {
+		return true
+	}
+	return !s.publicHost(r.Host) && net.ParseIP(hostName(r.RemoteAddr)).IsLoopback()
 }
 
 // Trusts reports whether a request may be passed on with the rights of this process's account.
@@ -124,7 +128,8 @@ const cookieLife = 90 * 24 * time.Hour
 
 // cookieWith returns the cookie of a member. Its path keeps it from the servers of other users behind the same reverse proxy.
 func (s *Server) cookieWith(secret string, maxAge int) *http.Cookie {
-	secure := !s.opt.OwnAccount || s.opt.Public != nil && s.opt.Public.Scheme == "https"
+	proxyUsesTLS := s.opt.Public != nil && s.opt.Public.Scheme == "https"
+	secure := !s.opt.OwnAccount || proxyUsesTLS
 	return &http.Cookie{Name: s.cookie, Value: secret, Path: prefixOf(s.opt.Public) + "/", MaxAge: maxAge, Secure: secure, HttpOnly: true, SameSite: http.SameSiteStrictMode}
 }
 

@@ -57,7 +57,9 @@ func labelsOf(file *spec.Spec) labels {
 func summaryOf(st *sweeps.SweepStatus) summary {
 	s := summary{Sweep: apijson.FromSweep(st), Waiting: st.Counts.Pending(), WorkDir: st.WorkDir}
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
-		s.Metric, s.Goal, s.Labels = file.Objective.Name, string(file.Objective.Goal), labelsOf(file)
+		s.Metric = file.Objective.Name
+		s.Goal = string(file.Objective.Goal)
+		s.Labels = labelsOf(file)
 		s.OutOfTime, s.Varied = file.OutOfTime(st.Sweep), file.Varied()
 	}
 	return s
@@ -216,7 +218,10 @@ func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 		if err != nil {
 			return err
 		}
-		d.Description, d.Method, d.Parameters, d.Goals = file.Description, string(file.Method), parametersOf(file, tried), results.GoalsOf(file)
+		d.Description = file.Description
+		d.Method = string(file.Method)
+		d.Parameters = parametersOf(file, tried)
+		d.Goals = results.GoalsOf(file)
 		d.Parameters = append(d.Parameters, suggestedParameters(c, st.ID, file)...)
 		d.CanSettle = file.CannotSettle() == ""
 		d.Epochs = countsEpochs(r.Context(), c, st.ID, file, st.ReadFrom)

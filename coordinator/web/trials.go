@@ -334,7 +334,10 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	}
 	row := results.FromTrial(complete, results.ObjectivesOf(d.file), time.Now())
 	row.Tags, row.Note = d.annotations[t.Index].Tags, d.annotations[t.Index].Note
-	out.Trial, out.Class, out.Error, out.Labels = &row, row.Class, row.Error, labelsOf(d.file)
+	out.Trial = &row
+	out.Class = row.Class
+	out.Error = row.Error
+	out.Labels = labelsOf(d.file)
 	out.Epochs = countsEpochs(r.Context(), c, t.Sweep, d.file, &d.sweep.MetricSource)
 	if out.Command, err = c.Command(t); err != nil {
 		return err

@@ -58,7 +58,8 @@ func importMessages(in sweeps.Imported) iter.Seq[*pb.ImportSweepRequest] {
 		}
 		for _, t := range in.Trials {
 			params := t.Params.JSON()
-			full := len(m.GetTrials()) == importTrials || points >= importPoints || size > 0 && size+len(params) > importBytes
+			tooLarge := size > 0 && size+len(params) > importBytes
+			full := len(m.GetTrials()) == importTrials || points >= importPoints || tooLarge
 			if full && !next() {
 				return
 			}

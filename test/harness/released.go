@@ -166,8 +166,14 @@ func CsvRows(t *testing.T, text string) []any {
 func isProse(at, key string, value any) bool {
 	switch value.(type) {
 	case string:
-		return key == "answer" || key == "summary" || key == "caption" || key == "sentence" || key == "text" && strings.HasSuffix(at, ".settle") ||
-			(key == "message" || key == "hint") && strings.Contains(at, ".warnings[")
+		switch key {
+		case "answer", "summary", "caption", "sentence":
+			return true
+		case "text":
+			return strings.HasSuffix(at, ".settle")
+		case "message", "hint":
+			return strings.Contains(at, ".warnings[")
+		}
 	case []any:
 		return key == "notes" || key == "waiting"
 	}
@@ -182,7 +188,10 @@ func tookRepetitionsForSeeds(got map[string]any, key string) bool {
 		return fields["redundant"] != nil
 	}
 	settings, _ := got["settings"].([]any)
-	return (key == "count" || key == "ci") && redundant(got) || (key == "notes" || key == "identical_seeds") && slices.ContainsFunc(settings, redundant)
+	if key == "count" || key == "ci" {
+		return redundant(got)
+	}
+	return (key == "notes" || key == "identical_seeds") && slices.ContainsFunc(settings, redundant)
 }
 
 // lacks says where got differs from want, but for keys that got has besides, and for the values
