@@ -54,16 +54,7 @@ func (s *sweepService) askWithExtras(ctx context.Context, r *pb.QueryTrialsReque
 			}
 		}
 	}
-	var answer *results.Selection
-	if !isJoint {
-		q, err = analysis.WithFront(q, data)
-	}
-	if err == nil {
-		answer, err = data.Select(q)
-	}
-	if err == nil && r.GetShow() != "" && r.GetByColumn() && !q.Grouped() {
-		_, err = results.ParseColumns(r.GetShow(), answer.Fields)
-	}
+	answer, err := selectTrials(r, q, data, isJoint)
 	if err != nil {
 		return nil, s.withUnlistedNames(err, records[len(records)-1])
 	}
@@ -75,6 +66,20 @@ func (s *sweepService) askWithExtras(ctx context.Context, r *pb.QueryTrialsReque
 		answer.Hints = append(answer.Hints, fmt.Sprintf("the config files also differ in %s; to see a string, name it in --sort, --columns or --group-by", plural.List(hidden)))
 	}
 	return answer, nil
+}
+
+// selectTrials runs a query, and validates the columns that the request names.
+func selectTrials(r *pb.QueryTrialsRequest, q results.Question, data *results.Dataset, isJoint bool) (answer *results.Selection, err error) {
+	if !isJoint {
+		q, err = analysis.WithFront(q, data)
+	}
+	if err == nil {
+		answer, err = data.Select(q)
+	}
+	if err == nil && r.GetShow() != "" && r.GetByColumn() && !q.Grouped() {
+		_, err = results.ParseColumns(r.GetShow(), answer.Fields)
+	}
+	return answer, err
 }
 
 // withUnlistedNames completes the names that an error lists as known.

@@ -73,15 +73,9 @@ func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written
 	if len(names) > 0 {
 		before, _ = read(filepath.Join(dir, names[len(names)-1])) // without it, all files are read
 	}
-	text := bytes.NewBufferString(firstLine)
 	c := &chunker{dir: filepath.Join(dir, "chunks")}
-	listed := 0 // chunks in text
-	note := func() {
-		for ; listed < len(c.digests); listed++ {
-			text.WriteString(c.digests[listed] + "\n")
-		}
-	}
 	out := tar.NewWriter(c)
+	builder := &manifestBuilder{chunker: c, text: bytes.NewBufferString(firstLine)}
 	err = snapshot(func(name string, f *os.File) error {
 		h, modified, err := begin(out, name, f)
 		if err != nil || h.Size < large {
@@ -92,26 +86,7 @@ func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written
 			return err
 		}
 		w.Size += h.Size
-		if err := c.end(); err != nil {
-			return err
-		}
-		note()
-		known, content := before.large[h.Name], io.Reader(f)
-		same := known.size == h.Size && known.modified == modified
-		if same {
-			c.digests = append(c.digests, known.digests...)
-			c.skips, content = true, zeros{}
-		}
-		if _, err = io.CopyN(out, content, h.Size); err != nil {
-			return err
-		}
-		c.skips = false
-		if !same {
-			err = c.end()
-		}
-		fmt.Fprintf(text, "file %d %d %d %s\n", len(c.digests)-listed, h.Size, modified, strconv.Quote(h.Name))
-		note()
-		return err
+		return builder.addLargeFile(out, h, modified, f, before.large[h.Name])
 	})
 	if err == nil {
 		err = errors.Join(out.Close(), c.end())
@@ -119,13 +94,51 @@ func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written
 	if err != nil {
 		return w, err
 	}
-	note()
+	builder.listNewChunks()
 	w.Stored = c.stored
 	name := now.UTC().Format(nameLayout)
-	if err := fileio.ReplaceSecretly(filepath.Join(dir, name), text.Bytes()); err != nil {
+	if err := fileio.ReplaceSecretly(filepath.Join(dir, name), builder.text.Bytes()); err != nil {
 		return w, err
 	}
 	return w, prune(dir, append(names, name), now)
+}
+
+// manifestBuilder lists the chunks of a backup while they are written.
+type manifestBuilder struct {
+	chunker      *chunker
+	text         *bytes.Buffer
+	listedChunks int
+}
+
+func (b *manifestBuilder) listNewChunks() {
+	for ; b.listedChunks < len(b.chunker.digests); b.listedChunks++ {
+		b.text.WriteString(b.chunker.digests[b.listedChunks] + "\n")
+	}
+}
+
+// addLargeFile writes a file's content in chunks of its own. If the file is unchanged since the previous backup, its chunks are
+// reused, and it is not read.
+func (b *manifestBuilder) addLargeFile(out *tar.Writer, h *tar.Header, modTime int64, content io.Reader, previous largeFile) (err error) {
+	c := b.chunker
+	if err := c.end(); err != nil {
+		return err
+	}
+	b.listNewChunks()
+	isUnchanged := previous.size == h.Size && previous.modified == modTime
+	if isUnchanged {
+		c.digests = append(c.digests, previous.digests...)
+		c.skips, content = true, zeros{} // the tar writer still has to count the bytes
+	}
+	if _, err := io.CopyN(out, content, h.Size); err != nil {
+		return err
+	}
+	c.skips = false
+	if !isUnchanged {
+		err = c.end()
+	}
+	fmt.Fprintf(b.text, "file %d %d %d %s\n", len(c.digests)-b.listedChunks, h.Size, modTime, strconv.Quote(h.Name))
+	b.listNewChunks()
+	return err
 }
 
 // zeros stands for content that is not read.

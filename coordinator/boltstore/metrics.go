@@ -274,14 +274,8 @@ func (a *addition) begin(chunks *bbolt.Bucket, attempt string) error {
 	a.full = 0
 	a.tail = nil
 	for {
-		keys := keysOf(chunks, seriesKey(attempt, a.number), purgeBatch)
-		for _, key := range keys {
-			if err := chunks.Delete(key); err != nil {
-				return err
-			}
-		}
-		if len(keys) == 0 {
-			return nil
+		if deleted, err := deleteKeyBatch(chunks, seriesKey(attempt, a.number)); err != nil || deleted == 0 {
+			return err
 		}
 	}
 }

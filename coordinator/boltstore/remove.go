@@ -102,46 +102,26 @@ func (s *stateStore) Purge(id sweeps.SweepID) error {
 				return errUnchanged
 			}
 			number = slices.Clone(number)
-			trials := tx.Bucket(trialsBucket)
-			keys := keysOf(trials, number, purgeBatch)
-			if len(keys) == 0 {
-				for _, name := range [][]byte{runsBucket, annotationsBucket} {
-					rest := tx.Bucket(name)
-					if rest == nil { // nobody has marked a trial
-						continue
-					}
-					left := keysOf(rest, number, purgeBatch)
-					for _, k := range left {
-						if err := rest.Delete(k); err != nil {
-							return err
-						}
-					}
-					if len(left) == purgeBatch {
-						return nil
-					}
-				}
-				done = true
-				for _, key := range programKeys(tx, id) {
-					hadText = true
-					if err := deleteProgram(tx, key); err != nil {
-						return err
-					}
-				}
-				return tx.Bucket(removedBucket).Delete([]byte(id))
+			if keys := keysOf(tx.Bucket(trialsBucket), number, purgeBatch); len(keys) > 0 {
+				return s.deleteTrials(tx, binary.BigEndian.Uint32(number), keys)
 			}
-			for _, k := range keys {
-				trial, _, err := trialHead(trials.Get(k))
-				if err != nil {
-					return damaged(s.f.path, fmt.Sprintf("trial %x: %v", k, err))
+			for _, name := range [][]byte{runsBucket, annotationsBucket} {
+				bucket := tx.Bucket(name)
+				if bucket == nil { // no trial was ever tagged
+					continue
 				}
-				err = errors.Join(
-					tx.Bucket(trialIDsBucket).Delete(trialIDKey(trial, binary.BigEndian.Uint32(number), rowIndex(k))),
-					tx.Bucket(liveBucket).Delete(k), tx.Bucket(checkpointedBucket).Delete(k), trials.Delete(k))
-				if err != nil {
+				if deleted, err := deleteKeyBatch(bucket, number); err != nil || deleted == purgeBatch {
 					return err
 				}
 			}
-			return nil
+			done = true
+			for _, key := range programKeys(tx, id) {
+				hadText = true
+				if err := deleteProgram(tx, key); err != nil {
+					return err
+				}
+			}
+			return tx.Bucket(removedBucket).Delete([]byte(id))
 		})
 		if err != nil && !errors.Is(err, errUnchanged) {
 			return err
@@ -151,6 +131,35 @@ func (s *stateStore) Purge(id sweeps.SweepID) error {
 		s.f.eraseFreePages()
 	}
 	return nil
+}
+
+// deleteTrials deletes rows of a sweep, and their entries in the indices.
+func (s *stateStore) deleteTrials(tx *bbolt.Tx, sweepNumber uint32, keys [][]byte) error {
+	trials := tx.Bucket(trialsBucket)
+	for _, k := range keys {
+		trial, _, err := trialHead(trials.Get(k))
+		if err != nil {
+			return damaged(s.f.path, fmt.Sprintf("trial %x: %v", k, err))
+		}
+		err = errors.Join(
+			tx.Bucket(trialIDsBucket).Delete(trialIDKey(trial, sweepNumber, rowIndex(k))),
+			tx.Bucket(liveBucket).Delete(k), tx.Bucket(checkpointedBucket).Delete(k), trials.Delete(k))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deleteKeyBatch deletes up to purgeBatch keys that begin with prefix.
+func deleteKeyBatch(b *bbolt.Bucket, prefix []byte) (deleted int, err error) {
+	keys := keysOf(b, prefix, purgeBatch)
+	for _, key := range keys {
+		if err := b.Delete(key); err != nil {
+			return 0, err
+		}
+	}
+	return len(keys), nil
 }
 
 // keysOf returns copies of the first keys of a bucket that begin with prefix, up to a limit.
@@ -175,15 +184,8 @@ func (s *metricStore) Remove(id sweeps.SweepID) error {
 			}
 			// Attempts come last, because they say how many points are recorded.
 			for _, name := range [][]byte{chunksBucket, seriesBucket, attemptsBucket} {
-				b := tx.Bucket(name)
-				keys := keysOf(b, number, purgeBatch)
-				for _, k := range keys {
-					if err := b.Delete(k); err != nil {
-						return err
-					}
-				}
-				if len(keys) > 0 {
-					return nil
+				if deleted, err := deleteKeyBatch(tx.Bucket(name), number); err != nil || deleted > 0 {
+					return err
 				}
 			}
 			done = true

@@ -43,6 +43,40 @@ func (s *Server) means(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	if err != nil {
 		return err
 	}
+	points, err := readRequestedCurves(r, c, d, rows)
+	if err != nil {
+		return err
+	}
+	spread := figures.Deviation
+	if r.FormValue("middle") == "median" {
+		spread = figures.Quartiles
+	}
+	header := meansHeader{Means: []meanHeader{}, Of: of}
+	var steps, values, low, high []float64
+	for _, group := range (figures.Data{File: d.file, Rows: rows}).Groups(r.Form["by"]) {
+		m := spread.Mean(d.file.Configurations(), group, points)
+		header.Left += m.Left
+		if m.Trials == 0 {
+			continue
+		}
+		header.Means = append(header.Means, meanHeader{numbersOf(group), m.Trials, len(m.Points)})
+		for i, p := range m.Points {
+			band := plot.Span{Low: p.Y, High: p.Y}
+			if i < len(m.Spread) {
+				band = m.Spread[i]
+			}
+			steps = append(steps, p.X)
+			values = append(values, p.Y)
+			low = append(low, band.Low)
+			high = append(high, band.High)
+		}
+	}
+	return answerNumbers(w, header, steps, values, low, high)
+}
+
+// readRequestedCurves returns the curves of the rows, by trial number. If the dataset has several sweeps, it replaces the index of each
+// row with its number, and adds the parameter "sweep".
+func readRequestedCurves(r *http.Request, c *coordinator.Coordinator, d *dataset, rows []results.Row) (map[int64][]plot.Point, error) {
 	parts := d.parts
 	if parts == nil {
 		parts = []*dataset{d}
@@ -74,34 +108,10 @@ func (s *Server) means(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 			return r.Context().Err() == nil
 		})
 		if err != nil && (d.parts == nil || !errors.Is(err, sweeps.ErrNotFound)) { // other sweeps may have the metric
-			return err
+			return nil, err
 		}
 	}
-	spread := figures.Deviation
-	if r.FormValue("middle") == "median" {
-		spread = figures.Quartiles
-	}
-	header := meansHeader{Means: []meanHeader{}, Of: of}
-	var steps, values, low, high []float64
-	for _, group := range (figures.Data{File: d.file, Rows: rows}).Groups(r.Form["by"]) {
-		m := spread.Mean(d.file.Configurations(), group, points)
-		header.Left += m.Left
-		if m.Trials == 0 {
-			continue
-		}
-		header.Means = append(header.Means, meanHeader{numbersOf(group), m.Trials, len(m.Points)})
-		for i, p := range m.Points {
-			band := plot.Span{Low: p.Y, High: p.Y}
-			if i < len(m.Spread) {
-				band = m.Spread[i]
-			}
-			steps = append(steps, p.X)
-			values = append(values, p.Y)
-			low = append(low, band.Low)
-			high = append(high, band.High)
-		}
-	}
-	return answerNumbers(w, header, steps, values, low, high)
+	return points, nil
 }
 
 func numbersOf(group []*results.Row) []int64 {
