@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"google.golang.org/grpc"
 
@@ -119,16 +120,14 @@ func (s *artifactService) ListArtifacts(r *pb.ListArtifactsRequest, stream grpc.
 	if err != nil {
 		return err
 	}
-	for len(list) > 0 {
-		n := min(len(list), listChunk)
+	for page := range slices.Chunk(list, listChunk) {
 		out := &pb.ListArtifactsResponse{}
-		for _, a := range list[:n] {
+		for _, a := range page {
 			out.Artifacts = append(out.Artifacts, &pb.ListedArtifact{Index: a.Index, Artifact: wire.ArtifactToProto(a.Artifact)})
 		}
 		if err := stream.Send(out); err != nil {
 			return err
 		}
-		list = list[n:]
 	}
 	return nil
 }

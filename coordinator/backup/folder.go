@@ -174,11 +174,9 @@ func read(path string) (l list, err error) {
 		line = strings.TrimSuffix(line, "\n")
 		if strings.HasPrefix(line, "file ") {
 			one = largeFile{}
-			quoted := ""
-			if _, err := fmt.Sscanf(line, "file %d %d %d %q", &left, &one.size, &one.modified, &quoted); err != nil {
+			if _, err := fmt.Sscanf(line, "file %d %d %d %q", &left, &one.size, &one.modified, &name); err != nil {
 				return l, fmt.Errorf("%s is damaged: %w", path, err)
 			}
-			name = quoted
 			continue
 		}
 		if len(line) != 64 {

@@ -170,10 +170,7 @@ func encodeRows(trials []*sweeps.Trial) ([]row, error) {
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b row) int {
-		if c := cmp.Compare(a.key.Sweep, b.key.Sweep); c != 0 {
-			return c
-		}
-		return cmp.Compare(a.key.Index, b.key.Index)
+		return cmp.Or(cmp.Compare(a.key.Sweep, b.key.Sweep), cmp.Compare(a.key.Index, b.key.Index))
 	})
 	return rows, nil
 }

@@ -21,10 +21,7 @@ func storageError(doing, path string, err error) error {
 	if errors.As(err, &pathErr) {
 		err = pathErr.Err
 	}
-	if hint := hint(err); hint != "" {
-		return fmt.Errorf("%w: %s %s: %w%s", sweeps.ErrStorage, doing, path, err, hint)
-	}
-	return fmt.Errorf("%w: %s %s: %w", sweeps.ErrStorage, doing, path, err)
+	return fmt.Errorf("%w: %s %s: %w%s", sweeps.ErrStorage, doing, path, err, hint(err))
 }
 
 // hint returns the end of the message for an error of the system or of bbolt, or "" if there is nothing to add.

@@ -86,13 +86,7 @@ func (f *finder) take(group []hit, limit int, found *[]*sweeps.Trial) error {
 		list = append(list, candidate{h, sw.ID, sw.Created})
 	}
 	slices.SortFunc(list, func(a, b candidate) int {
-		if c := b.created.Compare(a.created); c != 0 {
-			return c
-		}
-		if c := cmp.Compare(b.sweep, a.sweep); c != 0 {
-			return c
-		}
-		return cmp.Compare(a.index, b.index)
+		return cmp.Or(b.created.Compare(a.created), cmp.Compare(b.sweep, a.sweep), cmp.Compare(a.index, b.index))
 	})
 	for _, h := range list {
 		if len(*found) >= limit {

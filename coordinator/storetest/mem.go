@@ -200,10 +200,7 @@ func (m *Mem) Sweeps() ([]*sweeps.Sweep, error) {
 
 // bySubmission orders sweeps by time of creation, then id.
 func bySubmission(a, b *sweeps.Sweep) int {
-	if c := a.Created.Compare(b.Created); c != 0 {
-		return c
-	}
-	return cmp.Compare(a.ID, b.ID)
+	return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.ID, b.ID))
 }
 
 // Sweep implements coordinator.Store. If several sweeps have the name, it returns the latest.
@@ -283,12 +280,7 @@ func (m *Mem) Live(id sweeps.SweepID, fn func(*sweeps.Trial) bool) error {
 	if s == nil {
 		return nil
 	}
-	order := make([]int64, 0, len(s.live))
-	for i := range s.live {
-		order = append(order, i)
-	}
-	slices.Sort(order)
-	s.each(order, fn)
+	s.each(slices.Sorted(maps.Keys(s.live)), fn)
 	return nil
 }
 
@@ -334,13 +326,7 @@ func (m *Mem) FindTrial(prefix string, limit int) ([]*sweeps.Trial, error) {
 		}
 	}
 	slices.SortFunc(hits, func(a, b *sweeps.Trial) int {
-		if c := cmp.Compare(a.ID, b.ID); c != 0 {
-			return c
-		}
-		if c := bySubmission(m.sweeps[b.Sweep].record, m.sweeps[a.Sweep].record); c != 0 {
-			return c
-		}
-		return cmp.Compare(a.Index, b.Index)
+		return cmp.Or(cmp.Compare(a.ID, b.ID), bySubmission(m.sweeps[b.Sweep].record, m.sweeps[a.Sweep].record), cmp.Compare(a.Index, b.Index))
 	})
 	hits = hits[:max(min(limit, len(hits)), 0)]
 	for i, t := range hits {

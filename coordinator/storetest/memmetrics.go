@@ -98,21 +98,16 @@ func (m *MemMetrics) Read(ref sweeps.AttemptRef, metric string, fn func(sweeps.P
 	all := m.all(ref)
 	m.mu.RUnlock() // fn may be slow
 	byName := map[string][]sweeps.Point{}
-	var names []string
 	for _, p := range all {
 		if metric != "" && p.Metric != metric {
 			continue
-		}
-		if byName[p.Metric] == nil {
-			names = append(names, p.Metric)
 		}
 		if p.Anew {
 			byName[p.Metric], p.Anew = nil, false
 		}
 		byName[p.Metric] = append(byName[p.Metric], p)
 	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		for _, p := range byName[name] {
 			if !fn(p) {
 				return nil

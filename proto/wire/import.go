@@ -36,10 +36,7 @@ func (c *Client) Import(ctx context.Context, in sweeps.Imported) (*sweeps.SweepS
 		return nil, c.explain(err)
 	}
 	r, err := stream.CloseAndRecv()
-	if err != nil {
-		return nil, c.explain(err)
-	}
-	return statusFromProto(r.GetSweep(), nil)
+	return c.statusOrError(r.GetSweep(), err)
 }
 
 // importMessages splits a sweep into messages of limited size. The points of a trial may need several messages.

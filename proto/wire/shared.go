@@ -82,10 +82,7 @@ func (c *Client) SupplyChunk(ctx context.Context, worker sweeps.WorkerID, chunk 
 	_, err := c.checkpoints.SupplyChunk(ctx, &pb.SupplyChunkRequest{
 		WorkerId: string(worker), Id: chunk.ID, Data: chunk.Data, Missing: chunk.Missing, Problem: chunk.Problem,
 	})
-	if err != nil {
-		return c.explain(err)
-	}
-	return nil
+	return c.explain(err)
 }
 
 // ShareCheckpoint is UploadCheckpoint for a checkpoint that is in a store on shared storage. publish must durably give the file the name
