@@ -19,12 +19,12 @@ const (
 	windowPoints = 10_000
 )
 
-// heartbeat is the longest time for which a worker that reports points sends nothing. It is a fraction of any lease.
-const heartbeat = 3 * time.Second
+// heartbeatInterval is the longest time for which a worker that reports points sends nothing. It is a fraction of any lease.
+const heartbeatInterval = 3 * time.Second
 
-// series returns the points of a typical training run that logs every 50 ms or so. A loss
+// syntheticPoints returns the points of a typical training run that logs every 50 ms or so. A loss
 // that was a float32 alternates with an accuracy printed with four decimals.
-func series(n int, seed uint64) []sweeps.Point {
+func syntheticPoints(n int, seed uint64) []sweeps.Point {
 	r := rand.New(rand.NewPCG(seed, 1))
 	at := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	points := make([]sweeps.Point, n)
@@ -48,14 +48,14 @@ type Ingest struct {
 	Points   int // in all
 	Attempts int // at a time
 
-	flights map[sweeps.AttemptRef]*flight
-	series  []sweeps.Point // shared by the attempts, each of which sends a window of its own
+	progress map[sweeps.AttemptRef]*attemptProgress
+	series   []sweeps.Point // shared by the attempts, each of which sends a window of its own
 }
 
-// flight is the progress of one attempt's points.
-type flight struct {
-	sent, acked, total int64
-	offset             int
+// attemptProgress is the progress of one attempt's points.
+type attemptProgress struct {
+	sentPoints, ackedPoints, totalPoints int64
+	offset                               int
 }
 
 // Send reports the points over the session and returns how long it took, from the first
@@ -67,8 +67,8 @@ func (g *Ingest) Send(ctx context.Context, session Session, id sweeps.WorkerID) 
 		return 0, fmt.Errorf("%d points for %d attempts: want at least one for each", g.Points, g.Attempts)
 	}
 	// The attempts' series differ in where they begin, so that not all are the same.
-	g.series = series(perAttempt+2*g.Attempts, 1)
-	g.flights = map[sweeps.AttemptRef]*flight{}
+	g.series = syntheticPoints(perAttempt+2*g.Attempts, 1)
+	g.progress = map[sweeps.AttemptRef]*attemptProgress{}
 	s := &lockedSession{Session: session}
 	hello := wire.Hello{Worker: sweeps.Worker{ID: id, Name: string(id), Slots: g.Attempts}}
 	if err := s.Send(hello); err != nil {
@@ -76,8 +76,8 @@ func (g *Ingest) Send(ctx context.Context, session Session, id sweeps.WorkerID) 
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go s.beat(ctx, heartbeat) // on a busy machine anything may take longer than a lease
-	refs, err := g.take(s)
+	go s.sendHeartbeats(ctx, heartbeatInterval) // on a busy machine anything may take longer than a lease
+	refs, err := g.acceptAttempts(s)
 	if err != nil {
 		return 0, err
 	}
@@ -87,7 +87,7 @@ func (g *Ingest) Send(ctx context.Context, session Session, id sweeps.WorkerID) 
 	acks := make(chan wire.PointsAck, len(refs)*windowPoints/batchPoints+1)
 	received := make(chan struct{})
 	go func() { defer close(received); receiveAcks(ctx, s, acks) }()
-	if err := g.sendAll(ctx, s, refs, acks); err != nil {
+	if err := g.sendUntilAcknowledged(ctx, s, refs, acks); err != nil {
 		return 0, err
 	}
 	elapsed := time.Since(begun)
@@ -104,8 +104,8 @@ func (g *Ingest) Send(ctx context.Context, session Session, id sweeps.WorkerID) 
 	return elapsed, nil
 }
 
-// take waits for as many attempts as there are slots, and reports that they have started.
-func (g *Ingest) take(s Session) ([]sweeps.AttemptRef, error) {
+// acceptAttempts waits for as many attempts as there are slots, and reports that they have started.
+func (g *Ingest) acceptAttempts(s Session) ([]sweeps.AttemptRef, error) {
 	var refs []sweeps.AttemptRef
 	for len(refs) < g.Attempts {
 		m, err := s.Recv()
@@ -119,7 +119,7 @@ func (g *Ingest) take(s Session) ([]sweeps.AttemptRef, error) {
 		if err := s.Send(wire.Started{Ref: start.Ref}); err != nil {
 			return nil, err
 		}
-		g.flights[start.Ref] = &flight{total: int64(g.Points / g.Attempts), offset: 2 * len(refs)}
+		g.progress[start.Ref] = &attemptProgress{totalPoints: int64(g.Points / g.Attempts), offset: 2 * len(refs)}
 		refs = append(refs, start.Ref)
 	}
 	return refs, nil
@@ -145,17 +145,17 @@ func receiveAcks(ctx context.Context, s Session, acks chan<- wire.PointsAck) {
 	}
 }
 
-// sendAll sends the points of all attempts in turn, until all points are acknowledged.
-func (g *Ingest) sendAll(ctx context.Context, s Session, refs []sweeps.AttemptRef, acks <-chan wire.PointsAck) error {
+// sendUntilAcknowledged sends the points of all attempts in turn, until all points are acknowledged.
+func (g *Ingest) sendUntilAcknowledged(ctx context.Context, s Session, refs []sweeps.AttemptRef, acks <-chan wire.PointsAck) error {
 	for open := len(refs); open > 0; {
-		moved, err := g.sendRound(s, refs)
+		progressed, err := g.sendBatchPerAttempt(s, refs)
 		if err != nil {
 			return err
 		}
 		// Take the acknowledgements that have arrived. If no window had room, wait for the
 		// first.
-		for n := len(acks); n > 0 || !moved; n-- {
-			moved = true
+		for n := len(acks); n > 0 || !progressed; n-- {
+			progressed = true
 			var ack wire.PointsAck
 			var ok bool
 			select {
@@ -166,7 +166,7 @@ func (g *Ingest) sendAll(ctx context.Context, s Session, refs []sweeps.AttemptRe
 			if !ok {
 				return errors.New("the coordinator ended the session before all points were acknowledged")
 			}
-			done, err := g.onAck(ack)
+			done, err := g.recordAck(ack)
 			if err != nil {
 				return err
 			}
@@ -178,35 +178,35 @@ func (g *Ingest) sendAll(ctx context.Context, s Session, refs []sweeps.AttemptRe
 	return nil
 }
 
-// sendRound sends a batch of each attempt whose window has room, and reports whether it
+// sendBatchPerAttempt sends a batch of each attempt whose window has room, and reports whether it
 // sent any.
-func (g *Ingest) sendRound(s Session, refs []sweeps.AttemptRef) (moved bool, err error) {
+func (g *Ingest) sendBatchPerAttempt(s Session, refs []sweeps.AttemptRef) (sentAny bool, err error) {
 	for _, ref := range refs {
-		f := g.flights[ref]
-		n := min(batchPoints, f.total-f.sent)
-		if n == 0 || f.sent-f.acked >= windowPoints {
+		f := g.progress[ref]
+		n := min(batchPoints, f.totalPoints-f.sentPoints)
+		if n == 0 || f.sentPoints-f.ackedPoints >= windowPoints {
 			continue
 		}
-		from := f.offset + int(f.sent)
-		if err := s.Send(wire.Points{Ref: ref, First: f.sent, Points: g.series[from : from+int(n)]}); err != nil {
-			return moved, err
+		from := f.offset + int(f.sentPoints)
+		if err := s.Send(wire.Points{Ref: ref, First: f.sentPoints, Points: g.series[from : from+int(n)]}); err != nil {
+			return sentAny, err
 		}
-		f.sent += n
-		moved = true
+		f.sentPoints += n
+		sentAny = true
 	}
-	return moved, nil
+	return sentAny, nil
 }
 
-// onAck records an acknowledgement, and reports whether it was the attempt's last.
-func (g *Ingest) onAck(ack wire.PointsAck) (done bool, err error) {
-	f := g.flights[ack.Ref]
+// recordAck records an acknowledgement, and reports whether it was the attempt's last.
+func (g *Ingest) recordAck(ack wire.PointsAck) (done bool, err error) {
+	f := g.progress[ack.Ref]
 	switch {
 	case f == nil:
 		return false, fmt.Errorf("the coordinator acknowledged points of %s, but none were sent", ack.Ref)
-	case ack.Next < f.acked || ack.Next > f.sent:
-		return false, fmt.Errorf("the coordinator acknowledged %d points of %s; %d were sent, and %d acknowledged before", ack.Next, ack.Ref, f.sent, f.acked)
+	case ack.Next < f.ackedPoints || ack.Next > f.sentPoints:
+		return false, fmt.Errorf("the coordinator acknowledged %d points of %s; %d were sent, and %d acknowledged before", ack.Next, ack.Ref, f.sentPoints, f.ackedPoints)
 	}
-	done = f.acked < f.total && ack.Next == f.total
-	f.acked = ack.Next
+	done = f.ackedPoints < f.totalPoints && ack.Next == f.totalPoints
+	f.ackedPoints = ack.Next
 	return done, nil
 }

@@ -182,7 +182,7 @@ func TestIngest(t *testing.T) {
 			ended <- result{took, err}
 		}()
 		p.toWorker <- wire.Welcome{}
-		time.Sleep(heartbeat)
+		time.Sleep(heartbeatInterval)
 		p.want(t, "hello, alive")
 		p.start(0, 1)
 		window := ""
@@ -199,12 +199,12 @@ func TestIngest(t *testing.T) {
 		p.want(t, "")
 		ack(1, windowPoints)
 		p.want(t, "points 10000+1000, points 11000+500")
-		time.Sleep(heartbeat)
+		time.Sleep(heartbeatInterval)
 		p.want(t, "alive")
 		ack(1, windowPoints+1500)
 		p.want(t, "exited 0 ok, exited 1 ok")
 		close(p.toWorker)
-		if r := <-ended; r.err != nil || r.took != heartbeat {
+		if r := <-ended; r.err != nil || r.took != heartbeatInterval {
 			t.Errorf("took %v, %v", r.took, r.err)
 		}
 	})
@@ -293,7 +293,7 @@ func TestRunSweep(t *testing.T) {
 			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("error %v, want %q", err, c.want)
 			}
-			if ran.Elapsed != 2*interval || len(seen) != 3 {
+			if ran.Elapsed != 2*pollInterval || len(seen) != 3 {
 				t.Errorf("it took %v, and %v trials had ended at each look", ran.Elapsed, seen)
 			}
 		})

@@ -45,17 +45,17 @@ func (r *Refills) Quantile(q float64) time.Duration {
 // worker's messages say how long ago that was. If the worker reports the start before the end,
 // the refill took no measurable time, and counts as zero.
 func (r *Refills) Watch(s Session, slots int) Session {
-	return &watchedSession{Session: s, refills: r, idle: slots}
+	return &watchedSession{Session: s, refills: r, unusedSlots: slots}
 }
 
 type watchedSession struct {
 	Session
 	refills *Refills
 
-	mu    sync.Mutex
-	idle  int         // slots that were never used
-	free  []time.Time // since when the others are free, the longest first
-	early int         // starts that were reported before the end that freed their slot
+	mu          sync.Mutex
+	unusedSlots int         // slots that were never used
+	freeSince   []time.Time // since when the others are free, the longest first
+	earlyStarts int         // starts that were reported before the end that freed their slot
 }
 
 func (w *watchedSession) Send(m wire.WorkerMessage) error {
@@ -73,13 +73,13 @@ func (w *watchedSession) onStarted(at time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
-	case w.idle > 0:
-		w.idle--
-	case len(w.free) > 0:
-		w.refills.add(max(0, at.Sub(w.free[0])))
-		w.free = w.free[1:]
+	case w.unusedSlots > 0:
+		w.unusedSlots--
+	case len(w.freeSince) > 0:
+		w.refills.add(max(0, at.Sub(w.freeSince[0])))
+		w.freeSince = w.freeSince[1:]
 	default:
-		w.early++
+		w.earlyStarts++
 		w.refills.add(0)
 	}
 }
@@ -87,9 +87,9 @@ func (w *watchedSession) onStarted(at time.Time) {
 func (w *watchedSession) onExited(at time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.early > 0 {
-		w.early--
+	if w.earlyStarts > 0 {
+		w.earlyStarts--
 		return
 	}
-	w.free = append(w.free, at)
+	w.freeSince = append(w.freeSince, at)
 }

@@ -12,9 +12,9 @@ import (
 // lockedSession is a session on which several goroutines may send, one of them heartbeats.
 type lockedSession struct {
 	Session
-	mu     sync.Mutex // held while something is sent
-	last   time.Time  // when something was sent
-	closed bool
+	mu       sync.Mutex // held while something is sent
+	lastSend time.Time  // when something was sent
+	closed   bool
 }
 
 func (t *lockedSession) Send(m wire.WorkerMessage) error {
@@ -23,7 +23,7 @@ func (t *lockedSession) Send(m wire.WorkerMessage) error {
 	if t.closed {
 		return io.EOF
 	}
-	t.last = time.Now()
+	t.lastSend = time.Now()
 	return t.Session.Send(m)
 }
 
@@ -34,11 +34,11 @@ func (t *lockedSession) CloseSend() error {
 	return t.Session.CloseSend()
 }
 
-// beat sends a heartbeat whenever nothing else was sent for a while, until ctx is done or the session has ended.
-func (t *lockedSession) beat(ctx context.Context, every time.Duration) {
+// sendHeartbeats sends a heartbeat whenever nothing else was sent for a while, until ctx is done or the session has ended.
+func (t *lockedSession) sendHeartbeats(ctx context.Context, interval time.Duration) {
 	for {
 		t.mu.Lock()
-		due := time.Until(t.last.Add(every))
+		due := time.Until(t.lastSend.Add(interval))
 		t.mu.Unlock()
 		if due <= 0 {
 			if err := t.Send(wire.Heartbeat{}); err != nil {

@@ -45,9 +45,9 @@ type Ran struct {
 	Elapsed time.Duration // from the submission to the end of the last trial, as a user saw it
 }
 
-// interval is the time between two requests for a sweep's status, and so the error of the
+// pollInterval is the time between two requests for a sweep's status, and so the error of the
 // measured time.
-const interval = 20 * time.Millisecond
+const pollInterval = 20 * time.Millisecond
 
 // Status returns the status of a sweep. It asks for the list of sweeps, which costs the
 // coordinator less than one sweep with all its running trials.
@@ -66,26 +66,26 @@ func Status(ctx context.Context, c Client, id sweeps.SweepID) (*sweeps.SweepStat
 
 // RunSweep submits a sweep and waits until all its n trials have finished. Each time that
 // it has the sweep's status, it calls each with the number of ended trials. each may be nil.
-func RunSweep(ctx context.Context, c Client, s sweeps.Submission, n int, each func(ended int64) error) (Ran, error) {
+func RunSweep(ctx context.Context, c Client, s sweeps.Submission, n int, onProgress func(ended int64) error) (Ran, error) {
 	begun := time.Now()
 	if _, err := c.Submit(ctx, s); err != nil {
 		return Ran{}, fmt.Errorf("submit the benchmark's sweep: %w", err)
 	}
 	ran := Ran{Submit: time.Since(begun)}
-	err := Wait(ctx, c, s, n, each)
+	err := Wait(ctx, c, s, n, onProgress)
 	ran.Elapsed = time.Since(begun)
 	return ran, err
 }
 
 // Wait waits until all n trials of a sweep have finished.
-func Wait(ctx context.Context, c Client, s sweeps.Submission, n int, each func(ended int64) error) error {
+func Wait(ctx context.Context, c Client, s sweeps.Submission, n int, onProgress func(ended int64) error) error {
 	for {
 		st, err := Status(ctx, c, s.ID)
 		if err != nil {
 			return err
 		}
-		if each != nil {
-			if err := each(st.Counts.Ended()); err != nil {
+		if onProgress != nil {
+			if err := onProgress(st.Counts.Ended()); err != nil {
 				return err
 			}
 		}
@@ -99,7 +99,7 @@ func Wait(ctx context.Context, c Client, s sweeps.Submission, n int, each func(e
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(interval):
+		case <-time.After(pollInterval):
 		}
 	}
 }

@@ -38,11 +38,11 @@ type Worker struct {
 	// Ready is called once the coordinator has accepted the worker; may be nil.
 	Ready func()
 
-	mu      sync.Mutex
-	session *lockedSession
-	busy    int
-	waiting []sweeps.AttemptRef
-	timers  sync.WaitGroup
+	mu        sync.Mutex
+	session   *lockedSession
+	busySlots int
+	queue     []sweeps.AttemptRef
+	timers    sync.WaitGroup
 }
 
 // Serve works until the session ends, which is an error unless ctx is done.
@@ -73,15 +73,15 @@ func (w *Worker) serve(ctx context.Context) error {
 		switch m := m.(type) {
 		case wire.Welcome:
 			if w.Heartbeat {
-				w.timers.Go(func() { w.session.beat(ctx, m.Heartbeat) })
+				w.timers.Go(func() { w.session.sendHeartbeats(ctx, m.Heartbeat) })
 			}
 			if w.Ready != nil {
 				w.Ready()
 			}
 		case wire.Start:
-			err = w.start(ctx, m.Ref)
+			err = w.startOrQueue(ctx, m.Ref)
 		case wire.Recall:
-			err = w.recall(m.Ref)
+			err = w.returnIfQueued(m.Ref)
 		default: // nothing is kept that could be stopped or forgotten
 		}
 		if err != nil {
@@ -90,28 +90,28 @@ func (w *Worker) serve(ctx context.Context) error {
 	}
 }
 
-func (w *Worker) start(ctx context.Context, ref sweeps.AttemptRef) error {
+func (w *Worker) startOrQueue(ctx context.Context, ref sweeps.AttemptRef) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.busy >= w.Slots {
-		w.waiting = append(w.waiting, ref)
+	if w.busySlots >= w.Slots {
+		w.queue = append(w.queue, ref)
 		return nil
 	}
-	w.busy++
-	return w.begin(ctx, ref)
+	w.busySlots++
+	return w.runInSlot(ctx, ref)
 }
 
-// begin runs an attempt in a slot that is already taken. The caller holds w.mu.
-func (w *Worker) begin(ctx context.Context, ref sweeps.AttemptRef) error {
+// runInSlot runs an attempt in a slot that is already taken. The caller holds w.mu.
+func (w *Worker) runInSlot(ctx context.Context, ref sweeps.AttemptRef) error {
 	for {
 		if err := w.session.Send(wire.Started{Ref: ref}); err != nil {
 			return err
 		}
 		if w.Run > 0 {
-			w.timers.Go(func() { w.end(ctx, ref) })
+			w.timers.Go(func() { w.exitAfterDuration(ctx, ref) })
 			return nil
 		}
-		next, err := w.exit(ref)
+		next, err := w.reportExitAndDequeue(ref)
 		if err != nil || next == nil {
 			return err
 		}
@@ -119,8 +119,8 @@ func (w *Worker) begin(ctx context.Context, ref sweeps.AttemptRef) error {
 	}
 }
 
-// end ends an attempt when its time is up.
-func (w *Worker) end(ctx context.Context, ref sweeps.AttemptRef) {
+// exitAfterDuration ends an attempt when its time is up.
+func (w *Worker) exitAfterDuration(ctx context.Context, ref sweeps.AttemptRef) {
 	select {
 	case <-ctx.Done():
 		return
@@ -128,16 +128,16 @@ func (w *Worker) end(ctx context.Context, ref sweeps.AttemptRef) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	next, err := w.exit(ref)
+	next, err := w.reportExitAndDequeue(ref)
 	if err == nil && next != nil {
-		err = w.begin(ctx, *next)
+		err = w.runInSlot(ctx, *next)
 	}
 	_ = err // the receiver says why the session ended
 }
 
-// exit reports an end and returns the attempt that takes over the slot; nil if the slot
+// reportExitAndDequeue reports an end and returns the attempt that takes over the slot; nil if the slot
 // becomes free.
-func (w *Worker) exit(ref sweeps.AttemptRef) (*sweeps.AttemptRef, error) {
+func (w *Worker) reportExitAndDequeue(ref sweeps.AttemptRef) (*sweeps.AttemptRef, error) {
 	if w.Output > 0 {
 		line := fmt.Sprintf("trial %d: ", ref.Index)
 		text := []byte(line + strings.Repeat("x", max(1, w.Output-len(line)-1)) + "\n")
@@ -148,23 +148,23 @@ func (w *Worker) exit(ref sweeps.AttemptRef) (*sweeps.AttemptRef, error) {
 	if err := w.session.Send(wire.Exited{Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}}); err != nil {
 		return nil, err
 	}
-	if len(w.waiting) == 0 {
-		w.busy--
+	if len(w.queue) == 0 {
+		w.busySlots--
 		return nil, nil
 	}
-	next := w.waiting[0]
-	w.waiting = w.waiting[1:]
+	next := w.queue[0]
+	w.queue = w.queue[1:]
 	return &next, nil
 }
 
-// recall returns a queued attempt to the coordinator. It leaves a running attempt alone.
-func (w *Worker) recall(ref sweeps.AttemptRef) error {
+// returnIfQueued returns a queued attempt to the coordinator. It leaves a running attempt alone.
+func (w *Worker) returnIfQueued(ref sweeps.AttemptRef) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	i := slices.Index(w.waiting, ref)
+	i := slices.Index(w.queue, ref)
 	if i < 0 {
 		return nil
 	}
-	w.waiting = slices.Delete(w.waiting, i, i+1)
+	w.queue = slices.Delete(w.queue, i, i+1)
 	return w.session.Send(wire.Returned{Ref: ref})
 }

@@ -14,24 +14,26 @@ import (
 	"swath/sweeps/spec"
 )
 
-// ownMethod returns a method of swath that proposes points; nil for any other.
-func ownMethod(name string) Method {
+// swathMethod returns a method of swath that proposes points; nil for any other.
+func swathMethod(name string) Method {
 	if name == "random" {
 		return search.Random
 	}
 	return spec.Method(name).Proposer()
 }
 
-// sizedBayes returns bayes as a sweep with this run_cap runs it.
-func sizedBayes(trials int) Method {
+// bayesWithRunCap returns bayes as a sweep with this run_cap runs it.
+func bayesWithRunCap(trials int) Method {
 	return func(s search.Space, h search.History, seed uint64) search.Proposal {
 		h.Initial = search.InitialPoints(int64(trials))
 		return search.Bayes(s, h, seed)
 	}
 }
 
-// own reports whether swath has a method.
-func own(method string) bool { return ownMethod(method) != nil || shortFirst[method] != nil }
+// isSwathMethod reports whether swath has a method.
+func isSwathMethod(method string) bool {
+	return swathMethod(method) != nil || epochMethods[method] != nil
+}
 
 // Entry is a method in a comparison.
 type Entry struct {
@@ -85,13 +87,13 @@ const All = "all"
 // comparison is the state of a running comparison.
 type comparison struct {
 	Options
-	rival  *Rival
-	record *record
+	rival *Rival
+	cache *regretCache
 }
 
 // Compare runs every method on every problem, and passes each row to tell as soon as it is known. All methods search with
 // the same seeds.
-func Compare(ctx context.Context, o Options, tell func(Row)) (err error) {
+func Compare(ctx context.Context, o Options, onRow func(Row)) (err error) {
 	c := comparison{Options: o}
 	problems, err := c.problems()
 	if err != nil {
@@ -108,30 +110,30 @@ func Compare(ctx context.Context, o Options, tell func(Row)) (err error) {
 			return err
 		}
 	}
-	if c.record, err = openRecord(o.Record); err != nil {
+	if c.cache, err = openRegretCache(o.Record); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, c.record.close()) }()
+	defer func() { err = errors.Join(err, c.cache.close()) }()
 	for _, parallel := range o.Parallel {
 		logs := make([][3]float64, len(c.Methods))
 		for _, p := range problems {
 			for k, m := range c.Methods {
-				row, err := c.row(ctx, p, m, parallel)
+				row, err := c.measureMethod(ctx, p, m, parallel)
 				if err != nil {
 					return err
 				}
-				tell(row)
+				onRow(row)
 				for i, v := range row.Regret {
 					logs[k][i] += math.Log(max(v, minRegret)) / float64(len(problems))
 				}
 			}
 		}
 		for k, m := range c.Methods {
-			row := Row{Parallel: parallel, Problem: All, Method: m.Name, Seeds: c.seeds(m)}
+			row := Row{Parallel: parallel, Problem: All, Method: m.Name, Seeds: c.seedCount(m)}
 			for i, v := range logs[k] {
 				row.Regret[i] = math.Exp(v)
 			}
-			tell(row)
+			onRow(row)
 		}
 	}
 	return nil
@@ -154,62 +156,62 @@ func (c *comparison) defaultMethods() ([]Entry, error) {
 	return append(entries, more...), err
 }
 
-func (c *comparison) seeds(m Entry) int {
+func (c *comparison) seedCount(m Entry) int {
 	if m.Seeds > 0 {
 		return m.Seeds
 	}
 	return c.Seeds
 }
 
-// row lets a method search on a problem, once for each seed.
-func (c *comparison) row(ctx context.Context, p *Problem, m Entry, parallel int) (Row, error) {
-	row := Row{Parallel: parallel, Problem: p.Name, Method: m.Name, Seeds: c.seeds(m)}
-	var at [3][]float64
+// measureMethod lets a method search on a problem, once for each seed.
+func (c *comparison) measureMethod(ctx context.Context, p *Problem, m Entry, parallel int) (Row, error) {
+	row := Row{Parallel: parallel, Problem: p.Name, Method: m.Name, Seeds: c.seedCount(m)}
+	var regrets [3][]float64
 	for seed := uint64(1); seed <= uint64(row.Seeds); seed++ {
 		if err := ctx.Err(); err != nil {
 			return row, err
 		}
 		s := searchKey{Problem: p.Name, Method: m.Name, Parallel: parallel, Trials: c.Trials, Seed: seed}
-		regret, err := c.record.get(s, func() ([3]float64, error) { return c.search(p, s) })
+		regret, err := c.cache.getOrRun(s, func() ([3]float64, error) { return c.runSearch(p, s) })
 		if err != nil {
 			return row, cmp.Or(ctx.Err(), err)
 		}
-		for i := range at {
-			at[i] = append(at[i], regret[i])
+		for i := range regrets {
+			regrets[i] = append(regrets[i], regret[i])
 		}
 	}
-	for i := range at {
-		row.Regret[i] = median(at[i])
+	for i := range regrets {
+		row.Regret[i] = median(regrets[i])
 	}
 	return row, nil
 }
 
-// search runs a search, and returns its regret after a quarter, a half and all of its trials.
-func (c *comparison) search(p *Problem, s searchKey) (at [3]float64, err error) {
+// runSearch runs a search, and returns its regret after a quarter, a half and all of its trials.
+func (c *comparison) runSearch(p *Problem, s searchKey) (regrets [3]float64, err error) {
 	if p.Curve != nil && s.Parallel != 1 {
-		return at, fmt.Errorf("problem %s has learning curves, so its trials run one at a time, not %d", p.Name, s.Parallel)
+		return regrets, fmt.Errorf("problem %s has learning curves, so its trials run one at a time, not %d", p.Name, s.Parallel)
 	}
 	var regret []float64
-	switch propose := ownMethod(s.Method); {
+	switch propose := swathMethod(s.Method); {
 	case spec.Method(s.Method) == spec.Bayes:
-		regret = Run(p, sizedBayes(s.Trials), s.Trials, s.Parallel, s.Seed)
+		regret = Run(p, bayesWithRunCap(s.Trials), s.Trials, s.Parallel, s.Seed)
 	case propose != nil:
 		regret = Run(p, propose, s.Trials, s.Parallel, s.Seed)
-	case own(s.Method):
+	case isSwathMethod(s.Method):
 		regret, err = RunEpochs(p, s.Method, s.Trials, s.Seed)
 	case c.rival == nil:
-		known := slices.DeleteFunc(spec.Methods(), func(m spec.Method) bool { return !own(string(m)) })
+		known := slices.DeleteFunc(spec.Methods(), func(m spec.Method) bool { return !isSwathMethod(string(m)) })
 		err = fmt.Errorf("method %q: swath has %v; a rival may have others", s.Method, known)
 	default:
 		regret, err = c.rival.Run(p, s.Method, s.Trials, s.Parallel, s.Seed)
 	}
 	if err != nil {
-		return at, err
+		return regrets, err
 	}
 	for i, part := range []int{4, 2, 1} {
-		at[i] = max(0, regret[len(regret)/part-1])
+		regrets[i] = max(0, regret[len(regret)/part-1])
 	}
-	return at, nil
+	return regrets, nil
 }
 
 func median(values []float64) float64 {

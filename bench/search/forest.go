@@ -11,20 +11,20 @@ type forest []*tree
 
 // tree divides the space into boxes. Its learning curve in a box is the mean of the training runs there.
 type tree struct {
-	curve        []float64
-	below, above *tree // nil in a box
-	dimension    int   // of the cut between the two
-	cut          float64
+	curve                  []float64
+	lowerChild, upperChild *tree // nil in a box
+	dimension              int   // of the cut between the two
+	cut                    float64
 }
 
-// Smaller groups of training runs are not divided, and no box has fewer training runs than smallestBox.
+// Smaller groups of training runs are not divided, and no box has fewer training runs than minLeafSize.
 const (
-	smallestGroup = 10
-	smallestBox   = 4
+	minSplitSize = 10
+	minLeafSize  = 4
 )
 
-// plant grows the trees of a forest. A training has a point, and its losses after each epoch, or only the last loss.
-func plant(points, curves [][]float64) forest {
+// fitForest grows the trees of a forest. A training has a point, and its losses after each epoch, or only the last loss.
+func fitForest(points, curves [][]float64) forest {
 	r := rand.New(rand.NewPCG(1, 1))
 	all, losses := make([]int, len(points)), make([]float64, len(points))
 	for i := range all {
@@ -32,24 +32,24 @@ func plant(points, curves [][]float64) forest {
 	}
 	f := make(forest, 100)
 	for i := range f {
-		f[i] = grow(points, curves, losses, all, r)
+		f[i] = fitTree(points, curves, losses, all, r)
 	}
 	return f
 }
 
-// grow makes a tree of the training runs with the given indices. It draws a cut in each dimension, and keeps the cut that
+// fitTree makes a tree of the training runs with the given indices. It draws a cut in each dimension, and keeps the cut that
 // explains most of the differences between the losses.
-func grow(points, curves [][]float64, losses []float64, members []int, r *rand.Rand) *tree {
+func fitTree(points, curves [][]float64, losses []float64, members []int, r *rand.Rand) *tree {
 	t := &tree{curve: make([]float64, len(curves[0]))}
 	for _, i := range members {
 		for epoch, loss := range curves[i] {
 			t.curve[epoch] += loss / float64(len(members))
 		}
 	}
-	if len(members) < smallestGroup {
+	if len(members) < minSplitSize {
 		return t
 	}
-	most := math.Inf(-1)
+	maxExplained := math.Inf(-1)
 	var below, above []int
 	for d := range points[0] {
 		low, high := math.Inf(1), math.Inf(-1)
@@ -68,12 +68,12 @@ func grow(points, curves [][]float64, losses []float64, members []int, r *rand.R
 				a = append(a, i)
 			}
 		}
-		if len(b) < smallestBox || len(a) < smallestBox {
+		if len(b) < minLeafSize || len(a) < minLeafSize {
 			continue
 		}
-		explained := float64(len(b))*square(mean(losses, b)) + float64(len(a))*square(mean(losses, a))
-		if explained > most {
-			most = explained
+		explained := float64(len(b))*square(meanAtIndices(losses, b)) + float64(len(a))*square(meanAtIndices(losses, a))
+		if explained > maxExplained {
+			maxExplained = explained
 			below = b
 			above = a
 			t.dimension = d
@@ -81,27 +81,27 @@ func grow(points, curves [][]float64, losses []float64, members []int, r *rand.R
 		}
 	}
 	if below != nil {
-		t.below, t.above = grow(points, curves, losses, below, r), grow(points, curves, losses, above, r)
+		t.lowerChild, t.upperChild = fitTree(points, curves, losses, below, r), fitTree(points, curves, losses, above, r)
 	}
 	return t
 }
 
-func mean(values []float64, members []int) (mean float64) {
-	for _, i := range members {
-		mean += values[i] / float64(len(members))
+func meanAtIndices(values []float64, indices []int) (mean float64) {
+	for _, i := range indices {
+		mean += values[i] / float64(len(indices))
 	}
 	return mean
 }
 
-// curve returns the losses after each epoch.
-func (f forest) curve(point []float64) []float64 {
+// predictCurve returns the losses after each epoch.
+func (f forest) predictCurve(point []float64) []float64 {
 	curve := make([]float64, len(f[0].curve))
 	for _, t := range f {
-		for t.below != nil {
+		for t.lowerChild != nil {
 			if point[t.dimension] <= t.cut {
-				t = t.below
+				t = t.lowerChild
 			} else {
-				t = t.above
+				t = t.upperChild
 			}
 		}
 		for epoch, loss := range t.curve {

@@ -15,29 +15,29 @@ import (
 	"swath/sweeps/search"
 )
 
-// model is a model of a machine learning library, with the results of its recorded training runs. models/record.py writes it.
-type model struct {
+// recordedModel is a model of a machine learning library, with the results of its recorded training runs. models/record.py writes it.
+type recordedModel struct {
 	Space  []modelDimension
 	Trials [][]float64 // each has a value for every dimension, and then the loss, or the losses after each epoch
 }
 
 type modelDimension struct {
-	dimension
+	rivalDimension
 	Logit bool // distances are ratios of v / (1 - v); the search methods are not told
 }
 
 // Models returns a problem for each model that is recorded in a directory. The regret of a typical random trial is 1, so that
 // models with different losses can be compared.
-func Models(folder string) ([]*Problem, error) {
-	paths, err := filepath.Glob(filepath.Join(folder, "*.json.gz"))
+func Models(dir string) ([]*Problem, error) {
+	paths, err := filepath.Glob(filepath.Join(dir, "*.json.gz"))
 	if err != nil || len(paths) == 0 {
-		return nil, fmt.Errorf("read recorded models: there is no .json.gz file in the directory %s", folder)
+		return nil, fmt.Errorf("read recorded models: there is no .json.gz file in the directory %s", dir)
 	}
 	problems := make([]*Problem, len(paths))
 	for i, path := range paths {
 		m, err := readModel(path)
 		if err == nil {
-			problems[i], err = m.problem(strings.TrimSuffix(filepath.Base(path), ".json.gz"))
+			problems[i], err = m.toProblem(strings.TrimSuffix(filepath.Base(path), ".json.gz"))
 		}
 		if err != nil {
 			return nil, fmt.Errorf("read the recorded model %s: %w", path, err)
@@ -46,7 +46,7 @@ func Models(folder string) ([]*Problem, error) {
 	return problems, nil
 }
 
-func readModel(path string) (m model, err error) {
+func readModel(path string) (m recordedModel, err error) {
 	packed, err := os.ReadFile(path)
 	if err != nil {
 		return m, err
@@ -74,22 +74,22 @@ func readModel(path string) (m model, err error) {
 	return m, nil
 }
 
-func (m model) problem(name string) (*Problem, error) {
+func (m recordedModel) toProblem(name string) (*Problem, error) {
 	p := &Problem{Name: name}
 	for _, d := range m.Space {
-		p.Space = append(p.Space, search.Dimension(d.dimension))
+		p.Space = append(p.Space, search.Dimension(d.rivalDimension))
 	}
 	var points []search.Point
 	var scaled, curves [][]float64
 	for _, t := range m.Trials {
 		point, curve := t[:len(m.Space)], t[len(m.Space):]
 		points = append(points, point)
-		scaled = append(scaled, m.scaled(point))
+		scaled = append(scaled, m.scalePoint(point))
 		curves = append(curves, curve)
 	}
-	trees := plant(scaled, curves)
-	p.Loss = func(at search.Point) float64 { return slices.Min(trees.curve(m.scaled(at))) }
-	best := p.lowest(points...)
+	trees := fitForest(scaled, curves)
+	p.Loss = func(at search.Point) float64 { return slices.Min(trees.predictCurve(m.scalePoint(at))) }
+	best := p.findLowestLoss(points...)
 	random := make([]float64, 1001)
 	for seed := range random {
 		random[seed] = p.Loss(search.Random(p.Space, search.History{}, uint64(seed)).Point)
@@ -99,7 +99,7 @@ func (m model) problem(name string) (*Problem, error) {
 		return nil, errors.New("a typical random trial has the best loss")
 	}
 	losses := func(at search.Point) []float64 {
-		curve := trees.curve(m.scaled(at))
+		curve := trees.predictCurve(m.scalePoint(at))
 		for epoch, loss := range curve {
 			curve[epoch] = (loss - best) / (typical - best)
 		}
@@ -112,8 +112,8 @@ func (m model) problem(name string) (*Problem, error) {
 	return p, nil
 }
 
-// scaled returns a point with each value on the scale of its dimension.
-func (m model) scaled(point []float64) []float64 {
+// scalePoint returns a point with each value on the scale of its dimension.
+func (m recordedModel) scalePoint(point []float64) []float64 {
 	scaled := slices.Clone(point)
 	for i, v := range point {
 		switch d := m.Space[i]; {

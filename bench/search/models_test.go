@@ -24,9 +24,9 @@ func TestForest(t *testing.T) {
 			points, curves = append(points, []float64{float64(i), float64(k)}), append(curves, []float64{far + 10, far})
 		}
 	}
-	f := plant(points, curves)
+	f := fitForest(points, curves)
 	for _, at := range [][]float64{{3.5, 7.5}, {12.5, 28}, {20, 0}, {27.3, 14}} {
-		got, want := f.curve(at), math.Abs(at[0]-20)
+		got, want := f.predictCurve(at), math.Abs(at[0]-20)
 		if math.Abs(got[0]-want-10) > 1 || math.Abs(got[1]-want) > 1 {
 			t.Errorf("the losses at %v are %g, want about %g and %g", at, got, want+10, want)
 		}
@@ -44,15 +44,15 @@ func TestModels(t *testing.T) {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
-	folder := t.TempDir()
+	dir := t.TempDir()
 	text, err := os.ReadFile("models/svm-digits.json.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(folder, "svm.json.gz"), text, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "svm.json.gz"), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	problems, err := Models(folder)
+	problems, err := Models(dir)
 	if err != nil || len(problems) != 1 || problems[0].Name != "svm" {
 		t.Fatalf("the folder with svm.json.gz has problems %v, error %v", problems, err)
 	}
@@ -88,11 +88,11 @@ func TestBadModels(t *testing.T) {
 		space + `[[0.5, 1, 3], [0.6, 1, 3]]}`: "a typical random trial has the best loss",
 		"":                                    "there is no .json.gz file in the directory",
 	} {
-		folder := t.TempDir()
+		dir := t.TempDir()
 		if text != "" {
-			writeModel(t, filepath.Join(folder, "bad.json.gz"), text)
+			writeModel(t, filepath.Join(dir, "bad.json.gz"), text)
 		}
-		if _, err := Models(folder); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Models(dir); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: the error is %v, want %s", text, err, want)
 		}
 	}
@@ -105,7 +105,7 @@ func valley() *Problem {
 		return []float64{4 * far, 2 * far, far}
 	}
 	return &Problem{
-		Name: "valley", Space: search.Space{number("lr", 0, 10), choice("kernel", 4)},
+		Name: "valley", Space: search.Space{linearRange("lr", 0, 10), choice("kernel", 4)},
 		Loss: func(at search.Point) float64 { return curve(at)[2] }, Curve: curve,
 	}
 }
@@ -113,7 +113,7 @@ func valley() *Problem {
 // A method that begins with short training runs has the epoch budget of the full training runs, and finds the lowest losses.
 func TestShortFirst(t *testing.T) {
 	testutil.E2E(t)
-	for method := range shortFirst {
+	for method := range epochMethods {
 		regret, err := RunEpochs(valley(), method, 40, 1)
 		if err != nil || len(regret) != 40 {
 			t.Fatalf("%s: %d values, error %v", method, len(regret), err)

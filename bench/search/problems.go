@@ -21,21 +21,21 @@ type Problem struct {
 	Best float64
 }
 
-func real01(name string) search.Dimension { return search.Dimension{Name: name, High: 1} }
+func unitRange(name string) search.Dimension { return search.Dimension{Name: name, High: 1} }
 
-func number(name string, low, high float64) search.Dimension {
+func linearRange(name string, low, high float64) search.Dimension {
 	return search.Dimension{Name: name, Low: low, High: high}
 }
 
-func ratio(name string, low, high float64) search.Dimension {
+func logRange(name string, low, high float64) search.Dimension {
 	return search.Dimension{Name: name, Low: low, High: high, Log: true}
 }
 
-func whole(name string, low, high float64) search.Dimension {
+func intRange(name string, low, high float64) search.Dimension {
 	return search.Dimension{Name: name, Low: low, High: high, Integer: true}
 }
 
-func wholeRatio(name string, low, high float64) search.Dimension {
+func logIntRange(name string, low, high float64) search.Dimension {
 	return search.Dimension{Name: name, Low: low, High: high, Integer: true, Log: true}
 }
 
@@ -43,15 +43,15 @@ func choice(name string, choices int) search.Dimension {
 	return search.Dimension{Name: name, Choices: choices}
 }
 
-// only makes a dimension exist for some choices of another one.
-func only(d search.Dimension, parent int, when ...int) search.Dimension {
-	d.Parent, d.When = parent, when
+// withCondition makes a dimension exist for some choices of another one.
+func withCondition(d search.Dimension, parent int, parentChoices ...int) search.Dimension {
+	d.Parent, d.When = parent, parentChoices
 	return d
 }
 
 func square(x float64) float64 { return x * x }
 
-func pick(p float64, costs ...float64) float64 { return costs[int(p)] }
+func costOfChoice(p float64, costs ...float64) float64 { return costs[int(p)] }
 
 // Problems are the problems of the benchmark.
 func Problems() []*Problem {
@@ -59,7 +59,7 @@ func Problems() []*Problem {
 		{
 			// Momentum SGD. The best rate depends on batch size and momentum; a rate four times as high diverges.
 			Name: "sgd", Noise: 0.01,
-			Space: search.Space{ratio("lr", 1e-5, 10), ratio("decay", 1e-7, 0.1), wholeRatio("batch", 8, 1024), number("momentum", 0, 0.99)},
+			Space: search.Space{logRange("lr", 1e-5, 10), logRange("decay", 1e-7, 0.1), logIntRange("batch", 8, 1024), linearRange("momentum", 0, 0.99)},
 			Loss: func(p search.Point) float64 {
 				rate := math.Log10(p[0] / (1 - p[3]))
 				off := rate + 1.2 - 0.5*(math.Log10(p[2])-2)
@@ -77,8 +77,8 @@ func Problems() []*Problem {
 			// The optimizer decides which other parameters there are.
 			Name: "optimizer", Noise: 0.005,
 			Space: search.Space{
-				choice("optimizer", 3), only(ratio("sgd.lr", 1e-4, 10), 0, 0), only(number("sgd.momentum", 0, 0.99), 0, 0),
-				only(ratio("adam.lr", 1e-6, 0.1), 0, 1, 2), only(ratio("adamw.decay", 1e-6, 1), 0, 2), whole("layers", 1, 6),
+				choice("optimizer", 3), withCondition(logRange("sgd.lr", 1e-4, 10), 0, 0), withCondition(linearRange("sgd.momentum", 0, 0.99), 0, 0),
+				withCondition(logRange("adam.lr", 1e-6, 0.1), 0, 1, 2), withCondition(logRange("adamw.decay", 1e-6, 1), 0, 2), intRange("layers", 1, 6),
 			},
 			Loss: func(p search.Point) float64 {
 				depth := 0.02 * square(p[5]-4)
@@ -94,29 +94,29 @@ func Problems() []*Problem {
 		{
 			// Depth, width and dropout, with under- and overfitting.
 			Name: "architecture", Noise: 0.01,
-			Space: search.Space{whole("depth", 1, 12), wholeRatio("width", 8, 2048), number("dropout", 0, 0.8), ratio("lr", 1e-5, 0.1), choice("activation", 3)},
+			Space: search.Space{intRange("depth", 1, 12), logIntRange("width", 8, 2048), linearRange("dropout", 0, 0.8), logRange("lr", 1e-5, 0.1), choice("activation", 3)},
 			Loss: func(p search.Point) float64 {
 				size := math.Log2(p[1]) + 1.2*math.Log2(p[0])
-				return min(1, 0.2+0.012*square(size-8.5-4*p[2])+0.12*square(math.Log10(p[3])+2.4+0.12*p[0])+0.1*square(p[2]-0.25)+pick(p[4], 0.05, 0, 0.02))
+				return min(1, 0.2+0.012*square(size-8.5-4*p[2])+0.12*square(math.Log10(p[3])+2.4+0.12*p[0])+0.1*square(p[2]-0.25)+costOfChoice(p[4], 0.05, 0, 0.02))
 			},
 		},
 		{
 			// Twelve parameters, of which three matter.
 			Name: "useless", Noise: 0.01,
 			Space: search.Space{
-				ratio("lr", 1e-6, 1), real01("a"), real01("b"), choice("c", 3), ratio("decay", 1e-8, 1), whole("d", 1, 10),
-				number("e", -5, 5), choice("f", 4), ratio("g", 1, 1e4), choice("augment", 4), whole("h", 0, 100), real01("i"),
+				logRange("lr", 1e-6, 1), unitRange("a"), unitRange("b"), choice("c", 3), logRange("decay", 1e-8, 1), intRange("d", 1, 10),
+				linearRange("e", -5, 5), choice("f", 4), logRange("g", 1, 1e4), choice("augment", 4), intRange("h", 0, 100), unitRange("i"),
 			},
 			Loss: func(p search.Point) float64 {
-				return 0.1 + 0.08*square(math.Log10(p[0])+2.7) + 0.02*square(math.Log10(p[4])+4) + pick(p[9], 0.15, 0.05, 0, 0.1)
+				return 0.1 + 0.08*square(math.Log10(p[0])+2.7) + 0.02*square(math.Log10(p[4])+4) + costOfChoice(p[9], 0.15, 0.05, 0, 0.1)
 			},
 		},
 		{
 			// Nothing is learned outside of a small region; the metric has steps.
 			Name:  "plateau",
-			Space: search.Space{ratio("lr", 1e-7, 10), number("clip", 0, 5), ratio("epsilon", 1e-10, 0.1), choice("init", 3), real01("warmup")},
+			Space: search.Space{logRange("lr", 1e-7, 10), linearRange("clip", 0, 5), logRange("epsilon", 1e-10, 0.1), choice("init", 3), unitRange("warmup")},
 			Loss: func(p search.Point) float64 {
-				far := 1.2*square(math.Log10(p[0])+2) + 0.5*square(p[1]-1.5) + 0.05*square(math.Log10(p[2])+7) + pick(p[3], 0, 1, 2.5) + 2*square(p[4]-0.4)
+				far := 1.2*square(math.Log10(p[0])+2) + 0.5*square(p[1]-1.5) + 0.05*square(math.Log10(p[2])+7) + costOfChoice(p[3], 0, 1, 2.5) + 2*square(p[4]-0.4)
 				if far > 3 {
 					return 0.9
 				}
@@ -126,15 +126,15 @@ func Problems() []*Problem {
 		{
 			// The noise between seeds is as large as the improvement that is left.
 			Name: "noisy", Noise: 0.08,
-			Space: search.Space{ratio("lr", 1e-5, 1), number("dropout", 0, 0.7), ratio("decay", 1e-6, 0.1), whole("epochs", 5, 60), choice("augment", 3)},
+			Space: search.Space{logRange("lr", 1e-5, 1), linearRange("dropout", 0, 0.7), logRange("decay", 1e-6, 0.1), intRange("epochs", 5, 60), choice("augment", 3)},
 			Loss: func(p search.Point) float64 {
-				return 0.3 + 0.15*square(math.Log10(p[0])+2.5) + 0.8*square(p[1]-0.2) + 0.03*square(math.Log10(p[2])+3.5) + 0.1*square((p[3]-45)/40) + pick(p[4], 0.1, 0, 0.04)
+				return 0.3 + 0.15*square(math.Log10(p[0])+2.5) + 0.8*square(p[1]-0.2) + 0.03*square(math.Log10(p[2])+3.5) + 0.1*square((p[3]-45)/40) + costOfChoice(p[4], 0.1, 0, 0.04)
 			},
 		},
 		{
 			// The best rate lies just below a cliff, beyond which losses reach 1e8.
 			Name: "cliff", Noise: 0.003,
-			Space: search.Space{ratio("lr", 1e-4, 10), ratio("decay", 1e-6, 1), real01("momentum"), number("smoothing", 0, 0.5)},
+			Space: search.Space{logRange("lr", 1e-4, 10), logRange("decay", 1e-6, 1), unitRange("momentum"), linearRange("smoothing", 0, 0.5)},
 			Loss: func(p search.Point) float64 {
 				below := -0.5 - 0.8*p[2] + 0.1*math.Log10(p[1]+1e-3) - math.Log10(p[0])
 				if below < 0 {
@@ -146,21 +146,21 @@ func Problems() []*Problem {
 		{
 			// A grid: a finite space of listed values.
 			Name:  "grid",
-			Space: search.Space{whole("patch", 0, 5), whole("heads", 0, 7), whole("lr", 0, 9), choice("schedule", 3)},
+			Space: search.Space{intRange("patch", 0, 5), intRange("heads", 0, 7), intRange("lr", 0, 9), choice("schedule", 3)},
 			Loss: func(p search.Point) float64 {
-				return 0.4 + 0.02*square(p[0]-2) + 0.005*square(p[1]-p[0]-2) + 0.01*square(p[2]-6) + pick(p[3], 0.03, 0, 0.05)
+				return 0.4 + 0.02*square(p[0]-2) + 0.005*square(p[1]-p[0]-2) + 0.01*square(p[2]-6) + costOfChoice(p[3], 0.03, 0, 0.05)
 			},
 		},
 	}
-	list = append(list, moreProblems()...)
+	list = append(list, heldOutProblems()...)
 	for _, p := range list {
-		p.Best = p.lowest()
+		p.Best = p.findLowestLoss()
 	}
 	return list
 }
 
-// lowest finds the best value: random points and the known ones, then ever smaller steps from the best of them.
-func (p *Problem) lowest(known ...search.Point) float64 {
+// findLowestLoss finds the best value: random points and the known ones, then ever smaller steps from the best of them.
+func (p *Problem) findLowestLoss(known ...search.Point) float64 {
 	r := rand.New(rand.NewPCG(1, 2))
 	best := math.Inf(1)
 	var at search.Point
@@ -183,8 +183,8 @@ func (p *Problem) lowest(known ...search.Point) float64 {
 	return best
 }
 
-// measure returns the value that a search sees, and the true one.
-func (p *Problem) measure(at search.Point, seed uint64, trial int) (measured, true_ float64) {
+// measureWithNoise returns the value that a search sees, and the true one.
+func (p *Problem) measureWithNoise(at search.Point, seed uint64, trial int) (measured, exact float64) {
 	loss := p.Loss(at)
 	return loss + p.Noise*rand.New(rand.NewPCG(seed, uint64(trial))).NormFloat64(), loss
 }

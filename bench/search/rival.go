@@ -86,8 +86,8 @@ func (r *Rival) Methods() ([]Entry, error) {
 	return answer.Methods, nil
 }
 
-// nullable replaces NaN by nil, which becomes null: JSON has no NaN.
-func nullable(p search.Point) []*float64 {
+// nanToNil replaces NaN by nil, which becomes null: JSON has no NaN.
+func nanToNil(p search.Point) []*float64 {
 	out := make([]*float64, len(p))
 	for i := range p {
 		if !math.IsNaN(p[i]) {
@@ -97,8 +97,8 @@ func nullable(p search.Point) []*float64 {
 	return out
 }
 
-// dimension is a dimension as the rival reads it.
-type dimension struct {
+// rivalDimension is a dimension as the rival reads it.
+type rivalDimension struct {
 	Name    string                  `json:"name"`
 	Choices int                     `json:"choices,omitempty"`
 	Integer bool                    `json:"integer,omitempty"`
@@ -123,39 +123,39 @@ func rivalScale(d search.Dimension) (to, from func(float64) float64) {
 // Run is [Run] with the proposals of one of the rival's methods. If the problem has learning curves, the rival may stop
 // trials, and the search has the epoch budget of `trials` full training runs.
 func (r *Rival) Run(p *Problem, method string, trials, parallel int, seed uint64) ([]float64, error) {
-	space := make([]dimension, len(p.Space))
+	space := make([]rivalDimension, len(p.Space))
 	for i, d := range p.Space {
 		to, _ := rivalScale(d)
 		d.Low, d.High = to(d.Low), to(d.High)
-		space[i] = dimension(d)
+		space[i] = rivalDimension(d)
 	}
 	r.space = p.Space
-	if err := r.send(map[string]any{"space": space, "epochs": p.epochs(), "method": method, "seed": seed, "parallel": parallel}); err != nil {
+	if err := r.send(map[string]any{"space": space, "epochs": p.fullRunEpochs(), "method": method, "seed": seed, "parallel": parallel}); err != nil {
 		return nil, fmt.Errorf("begin a search of the rival: %w", err)
 	}
 	if p.Curve != nil {
-		return r.runStopping(p, trials)
+		return r.runWithEarlyStopping(p, trials)
 	}
 	var failed error
 	told := 0
 	regret := Run(p, func(_ search.Space, h search.History, _ uint64) search.Proposal {
 		for ; told < len(h.Finished) && failed == nil; told++ {
-			failed = r.tell(h.Finished[told].Point, h.Finished[told].Value)
+			failed = r.sendResult(h.Finished[told].Point, h.Finished[told].Value)
 		}
 		point := make(search.Point, len(p.Space))
 		if failed == nil {
-			failed = r.ask(point)
+			failed = r.requestProposal(point)
 		}
 		return search.Proposal{Point: point}
 	}, trials, parallel, seed)
 	return regret, failed
 }
 
-func (r *Rival) runStopping(p *Problem, trials int) ([]float64, error) {
-	e := newEpochs(p)
+func (r *Rival) runWithEarlyStopping(p *Problem, trials int) ([]float64, error) {
+	e := newEpochCounter(p)
 	point := make(search.Point, len(p.Space))
 	for len(e.regret) < trials {
-		if err := r.ask(point); err != nil {
+		if err := r.requestProposal(point); err != nil {
 			return nil, err
 		}
 		var last float64
@@ -173,24 +173,24 @@ func (r *Rival) runStopping(p *Problem, trials int) ([]float64, error) {
 				break
 			}
 		}
-		if err := r.tell(point, last); err != nil {
+		if err := r.sendResult(point, last); err != nil {
 			return nil, err
 		}
 	}
 	return e.regret, nil
 }
 
-func (r *Rival) tell(point search.Point, value float64) error {
+func (r *Rival) sendResult(point search.Point, value float64) error {
 	scaled := make(search.Point, len(point))
 	for i, v := range point {
 		to, _ := rivalScale(r.space[i])
 		scaled[i] = to(v)
 	}
-	return r.send(map[string]any{"tell": nullable(scaled), "value": nullable(search.Point{value})[0]})
+	return r.send(map[string]any{"tell": nanToNil(scaled), "value": nanToNil(search.Point{value})[0]})
 }
 
-// ask sets point to the rival's next proposal.
-func (r *Rival) ask(point search.Point) error {
+// requestProposal sets point to the rival's next proposal.
+func (r *Rival) requestProposal(point search.Point) error {
 	if err := r.send(map[string]any{"ask": true}); err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func Run(p *Problem, propose Method, trials, parallel int, seed uint64) []float6
 		}
 		at := h.Running[0]
 		h.Running = h.Running[1:]
-		measured, loss := p.measure(at, seed, len(h.Finished))
+		measured, loss := p.measureWithNoise(at, seed, len(h.Finished))
 		h.Finished = append(h.Finished, search.Result{Point: at, Value: measured})
 		if measured < best {
 			best, distance = measured, loss-p.Best

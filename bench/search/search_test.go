@@ -23,14 +23,14 @@ func TestMain(m *testing.M) {
 
 // answer proposes the best told point again, or at first the lower ends. Its method middle starts in the middle.
 func answer() {
-	var space []dimension
+	var space []rivalDimension
 	var best []*float64
 	lowest := math.Inf(1)
 	for in := bufio.NewScanner(os.Stdin); in.Scan(); {
 		var m struct {
 			Methods, Ask bool
 			Method       string
-			Space        []dimension
+			Space        []rivalDimension
 			Tell         []*float64
 			Value        *float64
 			Report       *float64
@@ -100,7 +100,7 @@ func TestRivalGetsTheSameScales(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got search.Point
-	space := search.Space{number("decay", 1e-5, 0.1), number("momentum", 0, 0.99), number("dropout", 0, 0.5), ratio("lr", 1, 9)}
+	space := search.Space{linearRange("decay", 1e-5, 0.1), linearRange("momentum", 0, 0.99), linearRange("dropout", 0, 0.5), logRange("lr", 1, 9)}
 	if _, err := r.Run(&Problem{Space: space, Loss: func(p search.Point) float64 { got = p; return 1 }}, "middle", 2, 1, 1); err != nil {
 		t.Fatal(err)
 	}
@@ -116,7 +116,7 @@ func TestRivalGetsTheSameScales(t *testing.T) {
 
 // At a recorded training the problem has its loss, between two of them a value between theirs.
 func TestRecorded(t *testing.T) {
-	p := recorded()
+	p := recordedViTProblem()
 	low, high := p.Loss(search.Point{0.001, 0.01, 0, 1}), p.Loss(search.Point{0.003, 0.01, 0, 1})
 	if math.Abs(low-1.8802) > 1e-4 || math.Abs(high-1.9200) > 1e-4 {
 		t.Errorf("the recorded losses are %g and %g, want 1.8802 and 1.9200", low, high)

@@ -19,12 +19,12 @@ type Verdict struct {
 // Verdicts compares the methods of swath that learn with the others.
 func Verdicts(rows []Row) (verdicts []Verdict) {
 	for _, r := range rows {
-		if r.Problem != All || !own(r.Method) || r.Method == "random" {
+		if r.Problem != All || !isSwathMethod(r.Method) || r.Method == "random" {
 			continue
 		}
 		v := Verdict{Parallel: r.Parallel, Method: r.Method}
 		for _, other := range rows {
-			isBaseline := !own(other.Method) || other.Method == "random"
+			isBaseline := !isSwathMethod(other.Method) || other.Method == "random"
 			if other.Parallel != r.Parallel || !isBaseline {
 				continue
 			}
@@ -53,12 +53,12 @@ func Verdicts(rows []Row) (verdicts []Verdict) {
 func (v Verdict) String() string {
 	text := fmt.Sprintf("%s, %d at once:", v.Method, v.Parallel)
 	if v.Rival != "" {
-		text += fmt.Sprintf(" %.2f times the regret of %s; behind the rival on %s;", v.Share, v.Rival, namesOr(v.Behind))
+		text += fmt.Sprintf(" %.2f times the regret of %s; behind the rival on %s;", v.Share, v.Rival, joinProblemNames(v.Behind))
 	}
-	return text + " behind random search on " + namesOr(v.Random)
+	return text + " behind random search on " + joinProblemNames(v.Random)
 }
 
-func namesOr(names []string) string {
+func joinProblemNames(names []string) string {
 	if len(names) == 0 {
 		return "no problem"
 	}

@@ -202,7 +202,7 @@ func TestDamagedFiles(t *testing.T) {
 }
 
 // A revoked user cannot rejoin with a token they hold. Tokens of machines and other users stay valid.
-func TestRevokedPeopleStayAway(t *testing.T) {
+func TestRevokedUsersCannotRejoin(t *testing.T) {
 	a := open(t, t.TempDir(), &clock{time.Now()})
 	_, came := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser})
 	_, unused := create(t, a, sweeps.JoinToken{Role: sweeps.RoleViewer, Name: "carl"})
@@ -236,7 +236,7 @@ func TestRevokedPeopleStayAway(t *testing.T) {
 }
 
 // Users who choose their own names get unique names.
-func TestBrowsersAreDifferentPeople(t *testing.T) {
+func TestBrowsersAreDifferentUsers(t *testing.T) {
 	a := open(t, t.TempDir(), &clock{time.Now()})
 	_, shared := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser})
 	_, bens := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser, Name: "ben"})

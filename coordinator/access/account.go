@@ -18,10 +18,10 @@ type Account struct {
 	Known bool
 }
 
-func own() Account { return Account{os.Geteuid(), true} }
+func processAccount() Account { return Account{os.Geteuid(), true} }
 
 // Own reports whether the account is that of this process, or root.
-func (a Account) Own() bool { return a.Known && (a == own() || a.ID == 0) }
+func (a Account) Own() bool { return a.Known && (a == processAccount() || a.ID == 0) }
 
 // Name is the system's name of the account; empty if there is none.
 func (a Account) Name() string {
@@ -39,8 +39,8 @@ func (a Account) Refusal() error {
 		return nil
 	}
 	return fmt.Errorf("%w: this coordinator belongs to %s, and rejects other local users\nhint: its owner can enable authentication with `swath coordinator --listen 0.0.0.0:7420`, "+
-		"or accept all users with --insecure", sweeps.ErrForbidden, own())
+		"or accept all users with --insecure", sweeps.ErrForbidden, processAccount())
 }
 
 // KnowsAccounts reports whether the system tells whose connections a listener gets.
-func KnowsAccounts(l net.Listener) bool { return Listening(l.Addr().String()) == own() }
+func KnowsAccounts(l net.Listener) bool { return Listening(l.Addr().String()) == processAccount() }

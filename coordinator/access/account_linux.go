@@ -16,12 +16,12 @@ import (
 
 // Behind returns the account whose program is at the other end of a connection.
 func Behind(c net.Conn) Account {
-	here, _ := c.LocalAddr().(*net.TCPAddr)
-	there, _ := c.RemoteAddr().(*net.TCPAddr)
-	if here == nil || there == nil {
+	local, _ := c.LocalAddr().(*net.TCPAddr)
+	remote, _ := c.RemoteAddr().(*net.TCPAddr)
+	if local == nil || remote == nil {
 		return Account{}
 	}
-	return holder(there.AddrPort(), here.AddrPort())
+	return socketOwner(remote.AddrPort(), local.AddrPort())
 }
 
 // Listening returns the account whose program listens at an address of this machine.
@@ -34,24 +34,24 @@ func Listening(addr string) Account {
 	if at.IP.To4() != nil {
 		nowhere = netip.IPv4Unspecified()
 	}
-	return holder(at.AddrPort(), netip.AddrPortFrom(nowhere, 0))
+	return socketOwner(at.AddrPort(), netip.AddrPortFrom(nowhere, 0))
 }
 
-// holder returns the account that has the socket between two addresses open.
-func holder(local, remote netip.AddrPort) Account {
-	a, found := ask(local, remote)
+// socketOwner returns the account that has the socket between two addresses open.
+func socketOwner(local, remote netip.AddrPort) Account {
+	a, found := socketOwnerFromNetlink(local, remote)
 	if !found { // some kernels do not answer
-		a = look(local, remote)
+		a = socketOwnerFromProc(local, remote)
 		if a.ID == 0 { // in the tables, a socket looks like root's for a moment while it is closed
-			a = look(local, remote)
+			a = socketOwnerFromProc(local, remote)
 		}
 	}
-	a.Known = a.Known && (a.ID != nobody || hasAllAccounts())
+	a.Known = a.Known && (a.ID != overflowUID || hasIdentityUIDMap())
 	return a
 }
 
-// ask asks the kernel for one socket, with the messages of sock_diag(7). The tables have all sockets, and take it a thousand times as long.
-func ask(local, remote netip.AddrPort) (a Account, found bool) {
+// socketOwnerFromNetlink asks the kernel for one socket, with the messages of sock_diag(7). The tables have all sockets, and take it a thousand times as long.
+func socketOwnerFromNetlink(local, remote netip.AddrPort) (a Account, found bool) {
 	s, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_SOCK_DIAG)
 	if err != nil {
 		return a, false
@@ -83,11 +83,11 @@ func ask(local, remote netip.AddrPort) (a Account, found bool) {
 	return Account{int(id), same && inode != 0}, true            // a closed socket has no inode, and is nobody's
 }
 
-// look finds a socket in the kernel's tables.
-func look(local, remote netip.AddrPort) Account {
-	for file, six := range map[string]bool{"/proc/self/net/tcp": false, "/proc/self/net/tcp6": true} {
+// socketOwnerFromProc finds a socket in the kernel's tables.
+func socketOwnerFromProc(local, remote netip.AddrPort) Account {
+	for file, isIPv6 := range map[string]bool{"/proc/self/net/tcp": false, "/proc/self/net/tcp6": true} {
 		table, _ := os.ReadFile(file) // a machine without IPv6 has one table
-		_, rest, _ := bytes.Cut(table, []byte(inTable(local, six)+inTable(remote, six)))
+		_, rest, _ := bytes.Cut(table, []byte(formatProcAddress(local, isIPv6)+formatProcAddress(remote, isIPv6)))
 		line, _, _ := bytes.Cut(rest, []byte("\n"))
 		fields := strings.Fields(string(line)) // state, queues, timer, retransmissions, account, timeout, inode, …
 		if len(fields) >= 7 && fields[6] != "0" {
@@ -98,10 +98,10 @@ func look(local, remote netip.AddrPort) Account {
 	return Account{}
 }
 
-// inTable formats an address as the tables do: as words in native byte order.
-func inTable(a netip.AddrPort, six bool) string {
+// formatProcAddress formats an address as the tables do: as words in native byte order.
+func formatProcAddress(a netip.AddrPort, isIPv6 bool) string {
 	b := a.Addr().Unmap().AsSlice()
-	if six {
+	if isIPv6 {
 		mapped := a.Addr().As16()
 		b = mapped[:]
 	}
@@ -112,11 +112,11 @@ func inTable(a netip.AddrPort, six bool) string {
 	return fmt.Sprintf("%s:%04X ", text, a.Port())
 }
 
-// nobody stands for each account that a container does not have.
-const nobody = 65534
+// overflowUID stands for each account that a container does not have.
+const overflowUID = 65534
 
-// hasAllAccounts reports whether this process sees the machine's accounts with their own numbers.
-func hasAllAccounts() bool {
+// hasIdentityUIDMap reports whether this process sees the machine's accounts with their own numbers.
+func hasIdentityUIDMap() bool {
 	accounts, err := os.ReadFile("/proc/self/uid_map")
 	return err != nil || slices.Equal(strings.Fields(string(accounts)), []string{"0", "0", "4294967295"})
 }

@@ -59,7 +59,7 @@ func connect(t *testing.T, network string, l net.Listener) (client *net.TCPConn,
 // behind returns the account behind a connection. The kernel's tables say the same as its answer.
 func behind(t *testing.T, server net.Conn) Account {
 	t.Helper()
-	a, b := Behind(server), look(server.RemoteAddr().(*net.TCPAddr).AddrPort(), server.LocalAddr().(*net.TCPAddr).AddrPort())
+	a, b := Behind(server), socketOwnerFromProc(server.RemoteAddr().(*net.TCPAddr).AddrPort(), server.LocalAddr().(*net.TCPAddr).AddrPort())
 	if a.Own() != b.Own() || a.Known && a != b {
 		t.Errorf("the kernel answers %+v, and its tables say %+v", a, b)
 	}
@@ -73,13 +73,13 @@ func TestTheAccountBehindAConnection(t *testing.T) {
 			t.Skip("this system does not tell the accounts of connections")
 		}
 		client, server := connect(t, "tcp", l)
-		if a := behind(t, server); a != own() || a.Refusal() != nil {
+		if a := behind(t, server); a != processAccount() || a.Refusal() != nil {
 			t.Errorf("%s: my own connection has %+v, %v", at, a, a.Refusal())
 		}
 		if err := client.CloseWrite(); err != nil { // as some programs do once they have asked
 			t.Fatal(err)
 		}
-		if a := behind(t, server); a != own() {
+		if a := behind(t, server); a != processAccount() {
 			t.Errorf("%s: my half-closed connection has %+v", at, a)
 		}
 	}
@@ -102,7 +102,7 @@ func TestAnAddressOfBothKinds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = server.Close() }()
-	if a := behind(t, server); KnowsAccounts(l) && a != own() {
+	if a := behind(t, server); KnowsAccounts(l) && a != processAccount() {
 		t.Errorf("the connection has %+v", a)
 	}
 }
@@ -116,7 +116,7 @@ func TestAnotherAccountIsRefused(t *testing.T) {
 	if a != (Account{54321, true}) || a.String() != "the user with ID 54321" {
 		t.Errorf("the connection belongs to %+v, %s", a, a)
 	}
-	if err := a.Refusal(); !errors.Is(err, sweeps.ErrForbidden) || !strings.Contains(err.Error(), "belongs to "+own().String()) {
+	if err := a.Refusal(); !errors.Is(err, sweeps.ErrForbidden) || !strings.Contains(err.Error(), "belongs to "+processAccount().String()) {
 		t.Errorf("the other account is told %v", err)
 	}
 
@@ -144,7 +144,7 @@ func TestAnotherAccountIsRefused(t *testing.T) {
 
 func TestWhoListens(t *testing.T) {
 	mine := listen(t, "tcp", "127.0.0.1:0")
-	if a := Listening(mine.Addr().String()); KnowsAccounts(mine) && a != own() {
+	if a := Listening(mine.Addr().String()); KnowsAccounts(mine) && a != processAccount() {
 		t.Errorf("my own port belongs to %+v", a)
 	}
 	var theirs net.Listener

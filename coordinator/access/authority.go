@@ -24,9 +24,9 @@ import (
 )
 
 const (
-	lifetime     = 90 * 24 * time.Hour       // of a member's certificate
-	authorityEnd = 50 * 365 * 24 * time.Hour // longer than any home lives, because otherwise all machines would have to join again
-	clockSkew    = time.Hour                 // how far behind the clock of another machine may be
+	certificateLifetime = 90 * 24 * time.Hour       // of a member's certificate
+	authorityLifetime   = 50 * 365 * 24 * time.Hour // longer than any home lives, because otherwise all machines would have to join again
+	clockSkew           = time.Hour                 // how far behind the clock of another machine may be
 )
 
 // Authority is a coordinator's certificate authority with its tokens and members.
@@ -35,23 +35,23 @@ type Authority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 
-	mu      sync.Mutex
-	tokens  records[token]
-	members records[member]
-	server  *tls.Certificate // shown to members
-	page    *tls.Certificate // shown to browsers
+	mu            sync.Mutex
+	tokens        recordDir[token]
+	members       recordDir[member]
+	serverCert    *tls.Certificate // shown to members
+	dashboardCert *tls.Certificate // shown to browsers
 
-	speakers map[sweeps.WorkerID]string    // the member that acts for each worker, by id
-	conns    map[string]map[io.Closer]bool // open connections, by the member's id
+	memberByWorker map[sweeps.WorkerID]string    // the member that acts for each worker, by id
+	conns          map[string]map[io.Closer]bool // open connections, by the member's id
 }
 
 // Open reads the authority in the directory, or creates one if there is none.
 func Open(dir string, now func() time.Time) (*Authority, error) {
-	a := &Authority{now: now, conns: map[string]map[io.Closer]bool{}, speakers: map[sweeps.WorkerID]string{}}
+	a := &Authority{now: now, conns: map[string]map[io.Closer]bool{}, memberByWorker: map[sweeps.WorkerID]string{}}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, failed("make", dir, err)
+		return nil, storageError("make", dir, err)
 	}
-	if err := a.readKey(filepath.Join(dir, "authority.pem")); err != nil {
+	if err := a.loadOrCreateKey(filepath.Join(dir, "authority.pem")); err != nil {
 		return nil, err
 	}
 	var err error
@@ -61,56 +61,56 @@ func Open(dir string, now func() time.Time) (*Authority, error) {
 	if a.members, err = readRecords[member](filepath.Join(dir, "members")); err != nil {
 		return nil, err
 	}
-	if err := a.prune(); err != nil {
+	if err := a.removeExpired(); err != nil {
 		return nil, err
 	}
-	for id, m := range a.members.all {
+	for id, m := range a.members.byID {
 		for _, worker := range m.Workers {
 			if m.Revoked.IsZero() {
-				a.speakers[worker] = id
+				a.memberByWorker[worker] = id
 			}
 		}
 	}
 	return a, nil
 }
 
-func failed(what, path string, err error) error {
-	return fmt.Errorf("%w: %s %s, which stores the coordinator's tokens and certificates: %w", sweeps.ErrStorage, what, path, err)
+func storageError(action, path string, err error) error {
+	return fmt.Errorf("%w: %s %s, which stores the coordinator's tokens and certificates: %w", sweeps.ErrStorage, action, path, err)
 }
 
-// readKey reads the file with the authority's certificate and key. It creates the file if there is none.
-func (a *Authority) readKey(file string) error {
+// loadOrCreateKey reads the file with the authority's certificate and key. It creates the file if there is none.
+func (a *Authority) loadOrCreateKey(file string) error {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		if text, err = newAuthority(a.now()); err == nil {
+		if text, err = newAuthorityPEM(a.now()); err == nil {
 			err = fileio.ReplaceSecretly(file, text)
 		}
 	}
 	if err != nil {
-		return failed("read", file, err)
+		return storageError("read", file, err)
 	}
 	certBlock, rest := pem.Decode(text)
 	keyBlock, _ := pem.Decode(rest)
 	if certBlock == nil || keyBlock == nil {
-		return failed("read", file, errors.New("expected a PEM certificate and key"))
+		return storageError("read", file, errors.New("expected a PEM certificate and key"))
 	}
 	if a.cert, err = x509.ParseCertificate(certBlock.Bytes); err != nil {
-		return failed("read", file, err)
+		return storageError("read", file, err)
 	}
 	if a.key, err = x509.ParseECPrivateKey(keyBlock.Bytes); err != nil {
-		return failed("read", file, err)
+		return storageError("read", file, err)
 	}
 	return nil
 }
 
-func newAuthority(now time.Time) ([]byte, error) {
+func newAuthorityPEM(now time.Time) ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
 	c := &x509.Certificate{
-		SerialNumber: serial(), Subject: pkix.Name{CommonName: "swath coordinator"},
-		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityEnd),
+		SerialNumber: randomSerialNumber(), Subject: pkix.Name{CommonName: "swath coordinator"},
+		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityLifetime),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
 	}
 	cert, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
@@ -125,7 +125,7 @@ func newAuthority(now time.Time) ([]byte, error) {
 	return append(text, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: secret})...), nil
 }
 
-func serial() *big.Int {
+func randomSerialNumber() *big.Int {
 	n, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
 	if err != nil {
 		panic(err) // crypto/rand never fails: it ends the program itself
@@ -136,7 +136,7 @@ func serial() *big.Int {
 // sign issues a certificate of the authority.
 func (a *Authority) sign(c *x509.Certificate, public any, life time.Duration) ([]byte, error) {
 	now := a.now()
-	c.SerialNumber = serial()
+	c.SerialNumber = randomSerialNumber()
 	c.NotBefore = now.Add(-clockSkew)
 	c.NotAfter = now.Add(life)
 	c.KeyUsage = x509.KeyUsageDigitalSignature
@@ -149,18 +149,18 @@ func (a *Authority) TLS() *tls.Config {
 		MinVersion: tls.VersionTLS13,
 		ClientAuth: tls.RequestClientCert,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return a.certificate(&a.server, []string{sweeps.CoordinatorName})
+			return a.serverCertificate(&a.serverCert, []string{sweeps.CoordinatorName})
 		},
 	}
 }
 
-// certificate returns a server certificate of the coordinator for some hosts. A new certificate is issued when half of
+// serverCertificate returns a server certificate of the coordinator for some hosts. A new certificate is issued when half of
 // the last one's lifetime is over, so that a coordinator can run for years.
-func (a *Authority) certificate(last **tls.Certificate, hosts []string) (*tls.Certificate, error) {
+func (a *Authority) serverCertificate(cached **tls.Certificate, hosts []string) (*tls.Certificate, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if *last != nil && (*last).Leaf.NotAfter.Sub(a.now()) > lifetime/2 {
-		return *last, nil
+	if *cached != nil && (*cached).Leaf.NotAfter.Sub(a.now()) > certificateLifetime/2 {
+		return *cached, nil
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -174,7 +174,7 @@ func (a *Authority) certificate(last **tls.Certificate, hosts []string) (*tls.Ce
 			c.DNSNames = append(c.DNSNames, host)
 		}
 	}
-	cert, err := a.sign(c, key.Public(), lifetime)
+	cert, err := a.sign(c, key.Public(), certificateLifetime)
 	if err != nil {
 		return nil, err
 	}
@@ -182,6 +182,6 @@ func (a *Authority) certificate(last **tls.Certificate, hosts []string) (*tls.Ce
 	if err != nil {
 		return nil, err
 	}
-	*last = &tls.Certificate{Certificate: [][]byte{cert, a.cert.Raw}, PrivateKey: key, Leaf: leaf}
-	return *last, nil
+	*cached = &tls.Certificate{Certificate: [][]byte{cert, a.cert.Raw}, PrivateKey: key, Leaf: leaf}
+	return *cached, nil
 }

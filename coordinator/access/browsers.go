@@ -23,7 +23,7 @@ import (
 func (a *Authority) Visit(secret, name string) (sweeps.Member, string, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	t, err := a.find(secret)
+	t, err := a.findValidToken(secret)
 	if err != nil {
 		return sweeps.Member{}, "", err
 	}
@@ -37,14 +37,14 @@ func (a *Authority) Visit(secret, name string) (sweeps.Member, string, error) {
 	if t.Name == "" {
 		m.Name = a.unusedName(m.Name)
 	}
-	if err := a.count(t); err != nil {
+	if err := a.countTokenUse(t); err != nil {
 		return sweeps.Member{}, "", err
 	}
 	var key [20]byte
 	_, _ = rand.Read(key[:]) // it never fails: it ends the program itself
 	text := sweeps.Letters(key[:])
 	m.Browser = digest(text)
-	m.Expires = a.now().Add(lifetime).UTC().Truncate(time.Second)
+	m.Expires = a.now().Add(certificateLifetime).UTC().Truncate(time.Second)
 	return m.Member, m.ID + "." + text, a.members.put(m.ID, &m)
 }
 
@@ -52,7 +52,7 @@ func (a *Authority) Visit(secret, name string) (sweeps.Member, string, error) {
 // user.
 func (a *Authority) unusedName(name string) string {
 	names := map[string]bool{}
-	for _, m := range a.members.all {
+	for _, m := range a.members.byID {
 		names[m.Name] = true
 	}
 	free := name
@@ -63,15 +63,15 @@ func (a *Authority) unusedName(name string) string {
 }
 
 // Visitor returns the member whose browser sent this text.
-func (a *Authority) Visitor(shown string) (sweeps.Member, error) {
+func (a *Authority) Visitor(cookie string) (sweeps.Member, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	id, key, _ := strings.Cut(shown, ".")
-	m := a.members.all[id]
+	id, key, _ := strings.Cut(cookie, ".")
+	m := a.members.byID[id]
 	if m == nil || m.Browser == "" || subtle.ConstantTimeCompare([]byte(m.Browser), []byte(digest(key))) != 1 {
 		return sweeps.Member{}, fmt.Errorf("%w: the dashboard requires authentication\nhint: open the address that `swath ui` prints on the coordinator's machine", sweeps.ErrUnknown)
 	}
-	return m.Member, a.refused(m)
+	return m.Member, a.checkNotRevokedOrExpired(m)
 }
 
 func digest(secret string) string {
@@ -85,7 +85,9 @@ func (a *Authority) PageTLS(hosts []string) *tls.Config {
 	c := a.TLS()
 	c.ClientCAs = x509.NewCertPool()
 	c.ClientCAs.AddCert(a.cert) // so that browsers do not offer certificates of other authorities
-	c.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return a.certificate(&a.page, hosts) }
+	c.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+		return a.serverCertificate(&a.dashboardCert, hosts)
+	}
 	return c
 }
 

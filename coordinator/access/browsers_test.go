@@ -26,7 +26,7 @@ func TestBrowserNeedsAUserTokenAndItsOwnUnexpiredSecret(t *testing.T) {
 		_, err = a.Visitor(wrong)
 		refused(t, err, sweeps.ErrUnknown, "requires authentication")
 	}
-	c.Time = c.Add(lifetime + time.Hour)
+	c.Time = c.Add(certificateLifetime + time.Hour)
 	_, err = a.Visitor(cookie)
 	refused(t, err, sweeps.ErrUnknown, "expired")
 }

@@ -25,11 +25,11 @@ type member struct {
 func (a *Authority) Join(secret, name string, request []byte) ([]byte, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	csr, err := readRequest(request)
+	csr, err := parseCertificateRequest(request)
 	if err != nil {
 		return nil, err
 	}
-	t, err := a.find(secret)
+	t, err := a.findValidToken(secret)
 	if err != nil {
 		return nil, err
 	}
@@ -37,10 +37,10 @@ func (a *Authority) Join(secret, name string, request []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := a.count(t); err != nil {
+	if err := a.countTokenUse(t); err != nil {
 		return nil, err
 	}
-	return a.certify(m, csr, lifetime)
+	return a.issueCertificate(m, csr, certificateLifetime)
 }
 
 // newMember returns the member that joins with a token. It does not store the member.
@@ -62,11 +62,11 @@ func (a *Authority) newMember(t token, name string) (member, error) {
 func (a *Authority) Owner(request []byte) (certificate, authority []byte, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	csr, err := readRequest(request)
+	csr, err := parseCertificateRequest(request)
 	if err != nil {
 		return nil, nil, err
 	}
-	certificate, err = a.certify(member{Member: sweeps.Member{ID: "owner", Name: "owner", Role: sweeps.RoleOwner, Joined: a.now().UTC().Truncate(time.Second)}}, csr, authorityEnd/2)
+	certificate, err = a.issueCertificate(member{Member: sweeps.Member{ID: "owner", Name: "owner", Role: sweeps.RoleOwner, Joined: a.now().UTC().Truncate(time.Second)}}, csr, authorityLifetime/2)
 	return certificate, a.cert.Raw, err
 }
 
@@ -74,18 +74,18 @@ func (a *Authority) Owner(request []byte) (certificate, authority []byte, err er
 func (a *Authority) Renew(id string, request []byte) ([]byte, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	csr, err := readRequest(request)
+	csr, err := parseCertificateRequest(request)
 	if err != nil {
 		return nil, err
 	}
-	m := a.members.all[id]
+	m := a.members.byID[id]
 	if m == nil || m.Role == sweeps.RoleOwner {
 		return nil, fmt.Errorf("%w: %s has no certificate that can be renewed", sweeps.ErrInvalid, id)
 	}
-	return a.certify(*m, csr, lifetime)
+	return a.issueCertificate(*m, csr, certificateLifetime)
 }
 
-func readRequest(request []byte) (*x509.CertificateRequest, error) {
+func parseCertificateRequest(request []byte) (*x509.CertificateRequest, error) {
 	csr, err := x509.ParseCertificateRequest(request)
 	if err == nil {
 		err = csr.CheckSignature()
@@ -96,8 +96,8 @@ func readRequest(request []byte) (*x509.CertificateRequest, error) {
 	return csr, nil
 }
 
-// certify signs the member's key, and stores the member.
-func (a *Authority) certify(m member, csr *x509.CertificateRequest, life time.Duration) ([]byte, error) {
+// issueCertificate signs the member's key, and stores the member.
+func (a *Authority) issueCertificate(m member, csr *x509.CertificateRequest, life time.Duration) ([]byte, error) {
 	cert, err := a.sign(&x509.Certificate{
 		// The certificate has all fields of the member's record. So a coordinator restored from a backup knows members
 		// that joined after the backup.
@@ -113,11 +113,11 @@ func (a *Authority) certify(m member, csr *x509.CertificateRequest, life time.Du
 
 // Caller returns the member whose certificates were presented on a new connection. The error says why they are not
 // accepted.
-func (a *Authority) Caller(shown []*x509.Certificate) (sweeps.Member, error) {
-	if len(shown) == 0 {
+func (a *Authority) Caller(chain []*x509.Certificate) (sweeps.Member, error) {
+	if len(chain) == 0 {
 		return sweeps.Member{}, fmt.Errorf("%w: the coordinator requires authentication\nhint: %s", sweeps.ErrUnknown, rejoinHint)
 	}
-	cert := shown[0]
+	cert := chain[0]
 	name := cert.Subject.CommonName
 	roots := x509.NewCertPool()
 	roots.AddCert(a.cert)
@@ -125,21 +125,21 @@ func (a *Authority) Caller(shown []*x509.Certificate) (sweeps.Member, error) {
 	var invalid x509.CertificateInvalidError
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return sweeps.Member{}, expired(name, cert.NotAfter)
+		return sweeps.Member{}, expiredCertificateError(name, cert.NotAfter)
 	case err != nil:
 		return sweeps.Member{}, fmt.Errorf("%w: the certificate of %s is from another coordinator\nhint: %s", sweeps.ErrUnknown, name, rejoinHint)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	id := cert.Subject.SerialNumber
-	m := a.members.all[id]
+	m := a.members.byID[id]
 	if m == nil {
-		if m, err = a.restore(cert); err != nil {
+		if m, err = a.restoreMember(cert); err != nil {
 			return sweeps.Member{}, err
 		}
 	}
 	if !m.Revoked.IsZero() {
-		return sweeps.Member{}, a.refused(m)
+		return sweeps.Member{}, a.checkNotRevokedOrExpired(m)
 	}
 	return m.Member, nil
 }
@@ -162,18 +162,18 @@ func (a *Authority) Attach(id string, conn io.Closer) (detach func()) {
 	}
 }
 
-// restore recreates the record of a member from its certificate: the home was restored from a backup that is older than
+// restoreMember recreates the record of a member from its certificate: the home was restored from a backup that is older than
 // the member.
-func (a *Authority) restore(cert *x509.Certificate) (*member, error) {
+func (a *Authority) restoreMember(cert *x509.Certificate) (*member, error) {
 	s := cert.Subject
-	if !validID(s.SerialNumber) || len(s.OrganizationalUnit) != 1 {
+	if !isValidMemberID(s.SerialNumber) || len(s.OrganizationalUnit) != 1 {
 		return nil, fmt.Errorf("%w: the certificate of %q does not identify a client", sweeps.ErrUnknown, s.CommonName)
 	}
 	m := &member{Member: sweeps.Member{ID: s.SerialNumber, Name: s.CommonName, Role: sweeps.Role(s.OrganizationalUnit[0]), Joined: cert.NotBefore.Add(clockSkew), Expires: cert.NotAfter}}
 	return m, a.members.put(m.ID, m)
 }
 
-func validID(id string) bool {
+func isValidMemberID(id string) bool {
 	rest, ok := strings.CutPrefix(id, "m-")
 	_, err := hex.DecodeString(rest)
 	return id == "owner" || (ok && err == nil && rest != "")
@@ -184,20 +184,20 @@ func validID(id string) bool {
 func (a *Authority) SpeakFor(id string, worker sweeps.WorkerID) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	m := a.members.all[id]
+	m := a.members.byID[id]
 	if m == nil {
 		return fmt.Errorf("%w: %s", sweeps.ErrUnknown, id)
 	}
-	if m.Role == sweeps.RoleOwner || a.speakers[worker] == id {
+	if m.Role == sweeps.RoleOwner || a.memberByWorker[worker] == id {
 		return nil
 	}
-	if other := a.members.all[a.speakers[worker]]; other != nil && a.refused(other) == nil {
+	if other := a.members.byID[a.memberByWorker[worker]]; other != nil && a.checkNotRevokedOrExpired(other) == nil {
 		return fmt.Errorf("%w: %s cannot act for the worker %s, which joined as %s\nhint: if the machine joined again, revoke %s first",
 			sweeps.ErrForbidden, m.Name, worker, other.Name, other.ID)
 	}
 	changed := *m
 	changed.Workers = append(slices.Clone(m.Workers), worker)
-	a.speakers[worker] = id
+	a.memberByWorker[worker] = id
 	return a.members.put(id, &changed)
 }
 
@@ -205,26 +205,26 @@ func (a *Authority) SpeakFor(id string, worker sweeps.WorkerID) error {
 func (a *Authority) Check(c sweeps.Member) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if m := a.members.all[c.ID]; m != nil {
-		return a.refused(m)
+	if m := a.members.byID[c.ID]; m != nil {
+		return a.checkNotRevokedOrExpired(m)
 	}
 	return fmt.Errorf("%w: %s: %s", sweeps.ErrUnknown, c.Name, rejoinHint)
 }
 
 const rejoinHint = "run `swath token create` on the coordinator's machine, then run the printed command here"
 
-// refused says why the record of a member no longer gives access; nil if it does.
-func (a *Authority) refused(m *member) error {
+// checkNotRevokedOrExpired says why the record of a member no longer gives access; nil if it does.
+func (a *Authority) checkNotRevokedOrExpired(m *member) error {
 	if !m.Revoked.IsZero() {
 		return fmt.Errorf("%w: the access of %s was revoked on %s", sweeps.ErrUnknown, m.Name, m.Revoked.Format(time.DateTime+" MST"))
 	}
 	if a.now().After(m.Expires) {
-		return expired(m.Name, m.Expires)
+		return expiredCertificateError(m.Name, m.Expires)
 	}
 	return nil
 }
 
-func expired(name string, end time.Time) error {
+func expiredCertificateError(name string, end time.Time) error {
 	return fmt.Errorf("%w: the certificate of %s expired on %s\nhint: %s", sweeps.ErrUnknown, name, end.UTC().Format(time.DateTime+" MST"), rejoinHint)
 }
 
@@ -233,17 +233,17 @@ func expired(name string, end time.Time) error {
 func (a *Authority) Revoke(name string) (tokens []sweeps.JoinToken, members []sweeps.Member, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, m := range a.members.all {
+	for _, m := range a.members.byID {
 		isNamed := m.ID == name || m.Name == name
 		if !isNamed || !m.Revoked.IsZero() || m.Role == sweeps.RoleOwner {
 			continue
 		}
-		if err := a.end(m); err != nil {
+		if err := a.revokeMember(m); err != nil {
 			return tokens, members, err
 		}
-		members = append(members, a.members.all[m.ID].Member)
+		members = append(members, a.members.byID[m.ID].Member)
 	}
-	for id, t := range a.tokens.all {
+	for id, t := range a.tokens.byID {
 		isHeldBy := func(m sweeps.Member) bool {
 			userJoinedWithIt := m.Role != sweeps.RoleWorker && m.Token == id
 			return userJoinedWithIt || m.ID == t.By
@@ -266,14 +266,14 @@ func (a *Authority) Revoke(name string) (tokens []sweeps.JoinToken, members []sw
 func (a *Authority) Leave(id string) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if m := a.members.all[id]; m != nil && m.Revoked.IsZero() && m.Role != sweeps.RoleOwner {
-		return a.end(m)
+	if m := a.members.byID[id]; m != nil && m.Revoked.IsZero() && m.Role != sweeps.RoleOwner {
+		return a.revokeMember(m)
 	}
 	return nil
 }
 
-// end revokes a member and closes its connections.
-func (a *Authority) end(m *member) error {
+// revokeMember revokes a member and closes its connections.
+func (a *Authority) revokeMember(m *member) error {
 	changed := *m
 	changed.Revoked = a.now().UTC().Truncate(time.Second)
 	if err := a.members.put(m.ID, &changed); err != nil {
@@ -285,17 +285,17 @@ func (a *Authority) end(m *member) error {
 	return nil
 }
 
-// prune removes expired tokens and members. A revoked member with a certificate stays. Otherwise the certificate would give access
+// removeExpired removes expired tokens and members. A revoked member with a certificate stays. Otherwise the certificate would give access
 // again if the clock was wrong, and is put right.
-func (a *Authority) prune() error {
-	for id, t := range a.tokens.all {
+func (a *Authority) removeExpired() error {
+	for id, t := range a.tokens.byID {
 		if a.now().After(t.Expires) {
 			if err := a.tokens.remove(id); err != nil {
 				return err
 			}
 		}
 	}
-	for id, m := range a.members.all {
+	for id, m := range a.members.byID {
 		if a.now().After(m.Expires) && (m.Revoked.IsZero() || m.Browser != "") {
 			if err := a.members.remove(id); err != nil {
 				return err

@@ -46,13 +46,13 @@ func (a *Authority) CreateToken(t sweeps.JoinToken, life time.Duration) (sweeps.
 	return t, text + "." + sweeps.Fingerprint(a.cert.Raw), nil
 }
 
-// find returns the token with this secret, if the token is still valid.
-func (a *Authority) find(secret string) (token, error) {
+// findValidToken returns the token with this secret, if the token is still valid.
+func (a *Authority) findValidToken(secret string) (token, error) {
 	secret, _, _ = strings.Cut(strings.TrimSpace(secret), ".")
 	sum := sha256.Sum256([]byte(secret))
 	digest := hex.EncodeToString(sum[:])
 	var t token
-	if known := a.tokens.all["t-"+digest[:8]]; known != nil && subtle.ConstantTimeCompare([]byte(known.Digest), []byte(digest)) == 1 {
+	if known := a.tokens.byID["t-"+digest[:8]]; known != nil && subtle.ConstantTimeCompare([]byte(known.Digest), []byte(digest)) == 1 {
 		t = *known
 	}
 	const remedy = "for a new token, run `swath token create` on the coordinator's machine"
@@ -72,15 +72,15 @@ func (a *Authority) find(secret string) (token, error) {
 func (a *Authority) Discard(secret string) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	t, err := a.find(secret)
+	t, err := a.findValidToken(secret)
 	if err != nil || t.Uses != 1 {
 		return err
 	}
 	return a.tokens.remove(t.ID)
 }
 
-// count counts a use of the token.
-func (a *Authority) count(t token) error {
+// countTokenUse counts a use of the token.
+func (a *Authority) countTokenUse(t token) error {
 	t.Used++
 	return a.tokens.put(t.ID, &t)
 }
@@ -90,11 +90,11 @@ func (a *Authority) List() ([]sweeps.JoinToken, []sweeps.Member) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	var tokens []sweeps.JoinToken
-	for _, t := range a.tokens.all {
+	for _, t := range a.tokens.byID {
 		tokens = append(tokens, t.JoinToken)
 	}
 	var members []sweeps.Member
-	for _, m := range a.members.all {
+	for _, m := range a.members.byID {
 		members = append(members, m.Member)
 	}
 	slices.SortFunc(tokens, func(x, y sweeps.JoinToken) int { return cmp.Or(x.Created.Compare(y.Created), cmp.Compare(x.ID, y.ID)) })

@@ -21,8 +21,8 @@ type accessService struct {
 	access *access.Authority // nil if the coordinator serves only its own machine
 }
 
-// members returns the authority, or an error if the coordinator has no members.
-func (s *accessService) members() (*access.Authority, error) {
+// requireAuthority returns the authority, or an error if the coordinator has no members.
+func (s *accessService) requireAuthority() (*access.Authority, error) {
 	if s.access == nil {
 		return nil, fmt.Errorf("%w: this coordinator accepts only local connections, so it has no tokens\nhint: to let other machines join, start it with --listen 0.0.0.0:7420", sweeps.ErrConflict)
 	}
@@ -30,7 +30,7 @@ func (s *accessService) members() (*access.Authority, error) {
 }
 
 func (s *accessService) Join(_ context.Context, r *pb.JoinRequest) (*pb.JoinResponse, error) {
-	a, err := s.members()
+	a, err := s.requireAuthority()
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (s *accessService) Join(_ context.Context, r *pb.JoinRequest) (*pb.JoinResp
 }
 
 func (s *accessService) Renew(ctx context.Context, r *pb.RenewRequest) (*pb.RenewResponse, error) {
-	a, err := s.members()
+	a, err := s.requireAuthority()
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func (s *accessService) Renew(ctx context.Context, r *pb.RenewRequest) (*pb.Rene
 }
 
 func (s *accessService) CreateToken(ctx context.Context, r *pb.CreateTokenRequest) (*pb.CreateTokenResponse, error) {
-	a, err := s.members()
+	a, err := s.requireAuthority()
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func (s *accessService) CreateToken(ctx context.Context, r *pb.CreateTokenReques
 }
 
 func (s *accessService) ListAccess(context.Context, *pb.ListAccessRequest) (*pb.ListAccessResponse, error) {
-	a, err := s.members()
+	a, err := s.requireAuthority()
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (s *accessService) ListAccess(context.Context, *pb.ListAccessRequest) (*pb.
 }
 
 func (s *accessService) Revoke(ctx context.Context, r *pb.RevokeRequest) (*pb.RevokeResponse, error) {
-	a, err := s.members()
+	a, err := s.requireAuthority()
 	if err != nil {
 		return nil, err
 	}

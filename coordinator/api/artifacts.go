@@ -18,8 +18,8 @@ import (
 // artifactService receives and serves the files that trials write.
 type artifactService struct {
 	pb.UnimplementedArtifactServiceServer
-	c        *coordinator.Coordinator
-	speakFor speaker
+	c               *coordinator.Coordinator
+	authorizeWorker workerAuthorizer
 }
 
 func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.UploadArtifactsRequest, pb.UploadArtifactsResponse]) error {
@@ -34,10 +34,10 @@ func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.Upl
 			return fmt.Errorf("%w: the first message of an artifact must describe it", sweeps.ErrInvalid)
 		}
 		worker := sweeps.WorkerID(m.GetWorkerId())
-		if err := s.speakFor(stream.Context(), worker); err != nil {
+		if err := s.authorizeWorker(stream.Context(), worker); err != nil {
 			return err
 		}
-		content := &incoming{stream: stream, data: m.GetData()}
+		content := &artifactReader{stream: stream, data: m.GetData()}
 		a := wire.ArtifactFromProto(m.GetBegin())
 		switch {
 		case m.GetOffer() != nil:
@@ -50,7 +50,7 @@ func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.Upl
 		if err != nil {
 			return err
 		}
-		m, err = content.skip()
+		m, err = content.skipToNextArtifact()
 	}
 	if !errors.Is(err, io.EOF) {
 		return err
@@ -75,15 +75,15 @@ func (s *artifactService) answerOffer(
 	return a, stream.Send(&pb.UploadArtifactsResponse{Message: &pb.UploadArtifactsResponse_Wanted{Wanted: wanted}})
 }
 
-// incoming reads the content of an artifact from the stream's messages, up to the first message of the next artifact.
-type incoming struct {
+// artifactReader reads the content of an artifact from the stream's messages, up to the first message of the next artifact.
+type artifactReader struct {
 	stream grpc.BidiStreamingServer[pb.UploadArtifactsRequest, pb.UploadArtifactsResponse]
 	data   []byte
 	next   *pb.UploadArtifactsRequest // the first message of the next artifact
 	err    error                      // why there is no next message
 }
 
-func (r *incoming) Read(p []byte) (int, error) {
+func (r *artifactReader) Read(p []byte) (int, error) {
 	for len(r.data) == 0 {
 		if r.next != nil || errors.Is(r.err, io.EOF) {
 			return 0, io.EOF
@@ -106,21 +106,21 @@ func (r *incoming) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// skip reads to the end of the content, and returns the message that follows.
-func (r *incoming) skip() (*pb.UploadArtifactsRequest, error) {
+// skipToNextArtifact reads to the end of the content, and returns the message that follows.
+func (r *artifactReader) skipToNextArtifact() (*pb.UploadArtifactsRequest, error) {
 	_, _ = io.Copy(io.Discard, r) // the error stays in r.err
 	return r.next, r.err
 }
 
-// listChunk is how many artifacts a message carries.
-const listChunk = 1000
+// artifactsPerMessage is how many artifacts a message carries.
+const artifactsPerMessage = 1000
 
 func (s *artifactService) ListArtifacts(r *pb.ListArtifactsRequest, stream grpc.ServerStreamingServer[pb.ListArtifactsResponse]) error {
 	list, err := s.c.Artifacts(r.GetSweep(), r.GetTrial())
 	if err != nil {
 		return err
 	}
-	for page := range slices.Chunk(list, listChunk) {
+	for page := range slices.Chunk(list, artifactsPerMessage) {
 		out := &pb.ListArtifactsResponse{}
 		for _, a := range page {
 			out.Artifacts = append(out.Artifacts, &pb.ListedArtifact{Index: a.Index, Artifact: wire.ArtifactToProto(a.Artifact)})
@@ -144,7 +144,7 @@ func (s *artifactService) ReadArtifact(r *pb.ReadArtifactRequest, stream grpc.Se
 	if _, err := f.Seek(r.GetOffset(), io.SeekStart); err != nil {
 		return err
 	}
-	buf := make([]byte, readChunk)
+	buf := make([]byte, bytesPerMessage)
 	for {
 		n, err := f.Read(buf)
 		if n > 0 {

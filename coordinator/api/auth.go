@@ -30,8 +30,8 @@ const (
 	writers = User | Admin
 )
 
-// callers maps every method of the server to the roles that may call it.
-var callers = map[string]Roles{
+// allowedRoles maps every method of the server to the roles that may call it.
+var allowedRoles = map[string]Roles{
 	pb.SweepService_ListSweeps_FullMethodName:   readers,
 	pb.SweepService_GetSweep_FullMethodName:     readers,
 	pb.SweepService_WatchSweep_FullMethodName:   readers,
@@ -99,8 +99,8 @@ var callers = map[string]Roles{
 	"/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo":  readers,
 }
 
-// readOnly reports whether a method changes no state.
-func readOnly(method string) bool {
+// isReadOnly reports whether a method changes no state.
+func isReadOnly(method string) bool {
 	switch method {
 	case pb.AccessService_Join_FullMethodName, pb.AccessService_Renew_FullMethodName:
 		return false
@@ -108,7 +108,7 @@ func readOnly(method string) bool {
 		pb.CodeService_GetSourceText_FullMethodName, pb.CodeService_CompareCode_FullMethodName:
 		return true
 	}
-	return callers[method]&Viewer != 0
+	return allowedRoles[method]&Viewer != 0
 }
 
 // rolesOf returns the roles that a member's role includes.
@@ -128,35 +128,35 @@ func rolesOf(r sweeps.Role) Roles {
 	return 0
 }
 
-// allow returns an error if the caller may not call the method.
-func (o Options) allow(ctx context.Context, method string) error {
-	may, who := callers[method], callerOf(ctx)
+// authorizeCall returns an error if the caller may not call the method.
+func (o Options) authorizeCall(ctx context.Context, method string) error {
+	allowed, who := allowedRoles[method], callerOf(ctx)
 	switch {
-	case may&Anyone != 0:
+	case allowed&Anyone != 0:
 		return nil
 	case o.Access == nil && o.OwnAccount:
 		return who.err
 	case o.Access == nil:
 		return nil
 	}
-	if who.encrypted && may&Stranger != 0 {
+	if who.encrypted && allowed&Stranger != 0 {
 		return nil
 	}
 	if who.err == nil {
 		who.err = o.Access.Check(who.Member)
 	}
-	if who.err == nil && rolesOf(who.Role)&may == 0 {
+	if who.err == nil && rolesOf(who.Role)&allowed == 0 {
 		who.err = fmt.Errorf("%w: %s joined as %s, which may not call %s\nhint: join with a token for another role",
 			sweeps.ErrForbidden, who.Name, who.Role, path.Base(method))
 	}
 	return who.err
 }
 
-// speaker returns an error if the caller may not act for a worker.
-type speaker func(ctx context.Context, worker sweeps.WorkerID) error
+// workerAuthorizer returns an error if the caller may not act for a worker.
+type workerAuthorizer func(ctx context.Context, worker sweeps.WorkerID) error
 
-// speakFor is the speaker of these options.
-func (o Options) speakFor(ctx context.Context, worker sweeps.WorkerID) error {
+// authorizeWorker is the speaker of these options.
+func (o Options) authorizeWorker(ctx context.Context, worker sweeps.WorkerID) error {
 	if o.Access == nil {
 		return nil
 	}

@@ -37,7 +37,7 @@ func newServer(o Options) *grpc.Server {
 
 // Somebody has decided for every method who may call it.
 func TestEveryMethodHasCallers(t *testing.T) {
-	known := maps.Clone(callers)
+	known := maps.Clone(allowedRoles)
 	for service, info := range newServer(Options{}).GetServiceInfo() {
 		for _, m := range info.Methods {
 			name := "/" + service + "/" + m.Name
@@ -175,7 +175,7 @@ func TestEveryMethodRefuses(t *testing.T) {
 					method := "/" + service + "/" + m.Name
 					err := call(t.Context(), conn, method)
 					got := status.Convert(err)
-					if callers[method]&try.role != 0 || method == "/grpc.health.v1.Health/Check" {
+					if allowedRoles[method]&try.role != 0 || method == "/grpc.health.v1.Health/Check" {
 						if got.Code() == codes.Unauthenticated || got.Code() == codes.PermissionDenied {
 							t.Errorf("%s is refused: %v", method, err)
 						}

@@ -20,22 +20,22 @@ import (
 // checkpointService receives and serves checkpoints.
 type checkpointService struct {
 	pb.UnimplementedCheckpointServiceServer
-	c        *coordinator.Coordinator
-	speakFor speaker
+	c               *coordinator.Coordinator
+	authorizeWorker workerAuthorizer
 }
 
-// readChunk is how many bytes of a file a message carries.
-const readChunk = 128 << 10
+// bytesPerMessage is how many bytes of a file a message carries.
+const bytesPerMessage = 128 << 10
 
 func (s *checkpointService) UploadCheckpoint(stream grpc.BidiStreamingServer[pb.UploadCheckpointRequest, pb.UploadCheckpointResponse]) error {
-	err := s.upload(stream)
-	if reason, refused := refusal(err); refused {
+	err := s.receiveCheckpoint(stream)
+	if reason, refused := refusalReason(err); refused {
 		return stream.Send(&pb.UploadCheckpointResponse{Message: &pb.UploadCheckpointResponse_Refused{Refused: reason}})
 	}
 	return err
 }
 
-func (s *checkpointService) upload(stream grpc.BidiStreamingServer[pb.UploadCheckpointRequest, pb.UploadCheckpointResponse]) error {
+func (s *checkpointService) receiveCheckpoint(stream grpc.BidiStreamingServer[pb.UploadCheckpointRequest, pb.UploadCheckpointResponse]) error {
 	first, err := stream.Recv()
 	if err != nil {
 		return err
@@ -45,7 +45,7 @@ func (s *checkpointService) upload(stream grpc.BidiStreamingServer[pb.UploadChec
 		return fmt.Errorf("%w: the first message of an upload must describe the checkpoint", sweeps.ErrInvalid)
 	}
 	worker := sweeps.WorkerID(begin.GetWorkerId())
-	if err := s.speakFor(stream.Context(), worker); err != nil {
+	if err := s.authorizeWorker(stream.Context(), worker); err != nil {
 		return err
 	}
 	u, err := s.c.Files.Share(worker, wire.RefFromProto(begin.GetRef()), wire.CheckpointFromProto(begin.GetCheckpoint()), begin.GetSharedStore())
@@ -61,22 +61,22 @@ func (s *checkpointService) upload(stream grpc.BidiStreamingServer[pb.UploadChec
 	if err := stream.Send(answer); err != nil {
 		return err
 	}
-	if err := takeUpload(stream, u, offset); err != nil {
+	if err := receiveUpload(stream, u, offset); err != nil {
 		return err
 	}
 	return stream.Send(&pb.UploadCheckpointResponse{Message: &pb.UploadCheckpointResponse_Recorded{Recorded: true}})
 }
 
-// refusal returns the reason of an error that refuses an upload. refused is false for any other error.
-func refusal(err error) (reason string, refused bool) {
+// refusalReason returns the reason of an error that refuses an upload. refused is false for any other error.
+func refusalReason(err error) (reason string, refused bool) {
 	if !errors.Is(err, files.ErrRefused) {
 		return "", false
 	}
 	return strings.TrimPrefix(err.Error(), files.ErrRefused.Error()+": "), true
 }
 
-// takeUpload receives the rest of an upload from a stream, from offset on, and makes the file durable.
-func takeUpload[Q interface{ GetData() []byte }](stream interface {
+// receiveUpload receives the rest of an upload from a stream, from offset on, and makes the file durable.
+func receiveUpload[Q interface{ GetData() []byte }](stream interface {
 	Context() context.Context
 	Recv() (Q, error)
 }, u *files.Upload, offset int64,
@@ -97,20 +97,20 @@ func takeUpload[Q interface{ GetData() []byte }](stream interface {
 }
 
 func (s *checkpointService) ReadCheckpoint(r *pb.ReadCheckpointRequest, stream grpc.ServerStreamingServer[pb.ReadCheckpointResponse]) error {
-	err := s.read(r, stream)
+	err := s.sendCheckpoint(r, stream)
 	if errors.Is(err, files.ErrUnreachable) && !r.GetKnowsShared() {
 		return fmt.Errorf("%w: %s", sweeps.ErrUnavailable, err.Error())
 	}
 	return err
 }
 
-func (s *checkpointService) read(r *pb.ReadCheckpointRequest, stream grpc.ServerStreamingServer[pb.ReadCheckpointResponse]) error {
+func (s *checkpointService) sendCheckpoint(r *pb.ReadCheckpointRequest, stream grpc.ServerStreamingServer[pb.ReadCheckpointResponse]) error {
 	read, err := s.c.Files.OpenBlob(r.GetDigest())
 	if err != nil {
 		return err
 	}
 	for offset := r.GetOffset(); ; {
-		data, err := read(offset, readChunk)
+		data, err := read(offset, bytesPerMessage)
 		if err != nil || len(data) == 0 {
 			return err
 		}
@@ -140,7 +140,7 @@ func (s *checkpointService) ListCheckpoints(_ context.Context, r *pb.ListCheckpo
 
 func (s *checkpointService) ReportFiles(ctx context.Context, r *pb.ReportFilesRequest) (*pb.ReportFilesResponse, error) {
 	report := wire.FileReportFromProto(r)
-	if err := s.speakFor(ctx, report.Worker); err != nil {
+	if err := s.authorizeWorker(ctx, report.Worker); err != nil {
 		return nil, err
 	}
 	orders, err := s.c.Files.Report(report)
@@ -152,7 +152,7 @@ func (s *checkpointService) ReportFiles(ctx context.Context, r *pb.ReportFilesRe
 
 func (s *checkpointService) ReportSharedStorage(ctx context.Context, r *pb.ReportSharedStorageRequest) (*pb.ReportSharedStorageResponse, error) {
 	worker := sweeps.WorkerID(r.GetWorkerId())
-	if err := s.speakFor(ctx, worker); err != nil {
+	if err := s.authorizeWorker(ctx, worker); err != nil {
 		return nil, err
 	}
 	orders, err := s.c.Files.Shared.Report(worker, wire.SharedReportFromProto(r))
@@ -164,7 +164,7 @@ func (s *checkpointService) ReportSharedStorage(ctx context.Context, r *pb.Repor
 
 func (s *checkpointService) SupplyChunk(ctx context.Context, r *pb.SupplyChunkRequest) (*pb.SupplyChunkResponse, error) {
 	worker := sweeps.WorkerID(r.GetWorkerId())
-	if err := s.speakFor(ctx, worker); err != nil {
+	if err := s.authorizeWorker(ctx, worker); err != nil {
 		return nil, err
 	}
 	s.c.Files.Shared.SupplyChunk(worker, sharedstore.Chunk{ID: r.GetId(), Data: r.GetData(), Missing: r.GetMissing(), Problem: r.GetProblem()})

@@ -15,13 +15,13 @@ import (
 // codeService receives copies of programs' directories, and data.
 type codeService struct {
 	pb.UnimplementedCodeServiceServer
-	c        *coordinator.Coordinator
-	speakFor speaker
+	c               *coordinator.Coordinator
+	authorizeWorker workerAuthorizer
 }
 
 func (s *codeService) UploadCode(stream grpc.BidiStreamingServer[pb.UploadCodeRequest, pb.UploadCodeResponse]) error {
-	err := s.upload(stream)
-	if reason, refused := refusal(err); refused {
+	err := s.receiveCode(stream)
+	if reason, refused := refusalReason(err); refused {
 		return stream.Send(&pb.UploadCodeResponse{Message: &pb.UploadCodeResponse_Refused{Refused: reason}})
 	}
 	return err
@@ -29,7 +29,7 @@ func (s *codeService) UploadCode(stream grpc.BidiStreamingServer[pb.UploadCodeRe
 
 func (s *codeService) LocateData(ctx context.Context, r *pb.LocateDataRequest) (*pb.LocateDataResponse, error) {
 	worker := sweeps.WorkerID(r.GetWorkerId())
-	if err := s.speakFor(ctx, worker); err != nil {
+	if err := s.authorizeWorker(ctx, worker); err != nil {
 		return nil, err
 	}
 	from, later := s.c.Files.LocateData(worker, r.GetDigest(), r.GetAddress(), r.GetHave())
@@ -58,7 +58,7 @@ func (s *codeService) CompareCode(_ context.Context, r *pb.CompareCodeRequest) (
 	return wire.DifferencesToProto(list), err
 }
 
-func (s *codeService) upload(stream grpc.BidiStreamingServer[pb.UploadCodeRequest, pb.UploadCodeResponse]) error {
+func (s *codeService) receiveCode(stream grpc.BidiStreamingServer[pb.UploadCodeRequest, pb.UploadCodeResponse]) error {
 	first, err := stream.Recv()
 	if err != nil {
 		return err
@@ -76,7 +76,7 @@ func (s *codeService) upload(stream grpc.BidiStreamingServer[pb.UploadCodeReques
 	if err := stream.Send(&pb.UploadCodeResponse{Message: &pb.UploadCodeResponse_Have{Have: offset}}); err != nil {
 		return err
 	}
-	if err := takeUpload(stream, u, offset); err != nil {
+	if err := receiveUpload(stream, u, offset); err != nil {
 		return err
 	}
 	return stream.Send(&pb.UploadCodeResponse{Message: &pb.UploadCodeResponse_Kept{Kept: true}})

@@ -14,11 +14,11 @@ import (
 	"swath/sweeps/spec"
 )
 
-// answers is the response stream of QueryTrials. The first message also has the fields that are sent only once.
-type answers = grpc.ServerStreamingServer[pb.QueryTrialsResponse]
+// queryStream is the response stream of QueryTrials. The first message also has the fields that are sent only once.
+type queryStream = grpc.ServerStreamingServer[pb.QueryTrialsResponse]
 
-func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) error {
-	sources, records, err := s.sources(r)
+func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream queryStream) error {
+	sources, records, err := s.loadQuerySources(r)
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) err
 	if len(records) > 1 && !q.Grouped() && !byColumn {
 		return fmt.Errorf("%w: a query over several sweeps requires the columnar format", sweeps.ErrInvalid)
 	}
-	answer, err := s.askWithExtras(stream.Context(), r, q, sources, records)
+	answer, err := s.queryWithExtraColumns(stream.Context(), r, q, sources, records)
 	if err != nil {
 		return err
 	}
@@ -49,8 +49,8 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) err
 	}
 }
 
-// sources returns the sweeps that a question is about, and their records.
-func (s *sweepService) sources(r *pb.QueryTrialsRequest) (list []results.Source, records []*sweeps.Sweep, err error) {
+// loadQuerySources returns the sweeps that a question is about, and their records.
+func (s *sweepService) loadQuerySources(r *pb.QueryTrialsRequest) (list []results.Source, records []*sweeps.Sweep, err error) {
 	names := r.GetSweeps()
 	if len(names) == 0 {
 		names = []string{r.GetSweep()}
@@ -83,9 +83,9 @@ func (s *sweepService) sources(r *pb.QueryTrialsRequest) (list []results.Source,
 	return list, records, nil
 }
 
-func sendGroups(m *pb.QueryTrialsResponse, t sweeps.TrialGroups, stream answers) error {
+func sendGroups(m *pb.QueryTrialsResponse, t sweeps.TrialGroups, stream queryStream) error {
 	m.GroupNames = &pb.GroupNames{By: t.By, Aggregates: t.Aggregates}
-	for page := range slices.Chunk(t.Groups, trialPage) {
+	for page := range slices.Chunk(t.Groups, trialsPerMessage) {
 		for _, g := range page {
 			m.Groups = append(m.Groups, &pb.TrialGroup{ByJson: g.By.JSON(), Aggregates: g.Aggregates})
 		}
@@ -94,10 +94,10 @@ func sendGroups(m *pb.QueryTrialsResponse, t sweeps.TrialGroups, stream answers)
 		}
 		m = &pb.QueryTrialsResponse{}
 	}
-	return sendRest(m, stream)
+	return sendHeaderIfUnsent(m, stream)
 }
 
-func sendColumns(m *pb.QueryTrialsResponse, answer *results.Selection, show string, stream answers) error {
+func sendColumns(m *pb.QueryTrialsResponse, answer *results.Selection, show string, stream queryStream) error {
 	err := answer.Gather(show, func(batch []byte) error {
 		m.ByColumn = batch
 		err := stream.Send(m)
@@ -107,15 +107,15 @@ func sendColumns(m *pb.QueryTrialsResponse, answer *results.Selection, show stri
 	if err != nil {
 		return err
 	}
-	return sendRest(m, stream)
+	return sendHeaderIfUnsent(m, stream)
 }
 
-func (s *sweepService) sendRecords(m *pb.QueryTrialsResponse, answer *results.Selection, sweep sweeps.SweepID, stream answers) error {
+func (s *sweepService) sendRecords(m *pb.QueryTrialsResponse, answer *results.Selection, sweep sweeps.SweepID, stream queryStream) error {
 	indices, err := answer.Indices()
 	if err != nil {
 		return err
 	}
-	for page := range slices.Chunk(indices, trialPage) {
+	for page := range slices.Chunk(indices, trialsPerMessage) {
 		trials, err := s.c.TrialsAt(sweep, page)
 		if err != nil {
 			return err
@@ -126,11 +126,11 @@ func (s *sweepService) sendRecords(m *pb.QueryTrialsResponse, answer *results.Se
 		}
 		m = &pb.QueryTrialsResponse{}
 	}
-	return sendRest(m, stream)
+	return sendHeaderIfUnsent(m, stream)
 }
 
-// sendRest sends the first message if no result was sent with it.
-func sendRest(m *pb.QueryTrialsResponse, stream answers) error {
+// sendHeaderIfUnsent sends the first message if no result was sent with it.
+func sendHeaderIfUnsent(m *pb.QueryTrialsResponse, stream queryStream) error {
 	if m.Names == nil {
 		return nil
 	}

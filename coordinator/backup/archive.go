@@ -18,7 +18,7 @@ type Snapshot func(add func(name string, f *os.File) error) error
 func Write(w io.Writer, files Snapshot) error {
 	out := tar.NewWriter(w)
 	err := files(func(name string, f *os.File) error {
-		h, _, err := begin(out, name, f)
+		h, _, err := writeTarHeader(out, name, f)
 		if err == nil {
 			_, err = io.CopyN(out, f, h.Size)
 		}
@@ -30,8 +30,8 @@ func Write(w io.Writer, files Snapshot) error {
 	return out.Close()
 }
 
-// begin writes the header of a file. The archive gets the file up to its present length, since the file may grow.
-func begin(out *tar.Writer, name string, f *os.File) (h *tar.Header, modified int64, err error) {
+// writeTarHeader writes the header of a file. The archive gets the file up to its present length, since the file may grow.
+func writeTarHeader(out *tar.Writer, name string, f *os.File) (h *tar.Header, modified int64, err error) {
 	info, err := f.Stat()
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w: read %s: %w", sweeps.ErrStorage, f.Name(), err)

@@ -109,7 +109,7 @@ func TestOnlyChangesTravel(t *testing.T) {
 	}
 
 	// A chunk that changed is never restored.
-	l, err := read(filepath.Join(dir, now.Format(nameLayout)))
+	l, err := readManifest(filepath.Join(dir, now.Format(manifestNameLayout)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +136,7 @@ func TestOldBackupsGo(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	names, err := backups(dir)
+	names, err := manifestNames(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,8 +18,8 @@ const (
 	cutMask = (1<<20 - 1) << 44
 )
 
-// gear has a random number for each byte.
-var gear = func() (table [256]uint64) {
+// gearHashTable has a random number for each byte.
+var gearHashTable = func() (table [256]uint64) {
 	x := uint64(1)
 	for i := range table {
 		x += 0x9e3779b97f4a7c15
@@ -32,24 +32,24 @@ var gear = func() (table [256]uint64) {
 
 // chunker cuts what is written to it into chunks, and stores those missing from the directory.
 type chunker struct {
-	dir     string   // of the chunks
-	digests []string // of all chunks so far
-	stored  int64    // bytes of the chunks missing from the directory
-	skips   bool     // what is written is known, and left out
-	chunk   []byte
-	hash    uint64 // of the last 64 bytes
+	dir            string   // of the chunks
+	digests        []string // of all chunks so far
+	storedBytes    int64    // bytes of the chunks missing from the directory
+	discardsWrites bool     // what is written is known, and left out
+	chunk          []byte
+	hash           uint64 // of the last 64 bytes
 }
 
 func (c *chunker) Write(p []byte) (int, error) {
-	if c.skips {
+	if c.discardsWrites {
 		return len(p), nil
 	}
 	from := 0
 	for i, b := range p {
-		c.hash = c.hash<<1 + gear[b]
+		c.hash = c.hash<<1 + gearHashTable[b]
 		if n := len(c.chunk) + i + 1 - from; n >= minChunk && (c.hash&cutMask == 0 || n == maxChunk) {
 			c.chunk = append(c.chunk, p[from:i+1]...)
-			if err := c.end(); err != nil {
+			if err := c.flushChunk(); err != nil {
 				return from, err
 			}
 			from = i + 1
@@ -59,8 +59,8 @@ func (c *chunker) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// end ends the chunk.
-func (c *chunker) end() error {
+// flushChunk ends the chunk.
+func (c *chunker) flushChunk() error {
 	if len(c.chunk) == 0 {
 		return nil
 	}
@@ -74,7 +74,7 @@ func (c *chunker) end() error {
 		if err := fileio.ReplaceSecretly(path, c.chunk); err != nil {
 			return err
 		}
-		c.stored += int64(len(c.chunk))
+		c.storedBytes += int64(len(c.chunk))
 	} else if err != nil {
 		return err
 	}

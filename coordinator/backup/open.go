@@ -18,17 +18,17 @@ import (
 func Latest(path string) ([]string, error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, unreadable(path, err)
+		return nil, readError(path, err)
 	}
 	if !info.IsDir() {
 		return []string{path}, nil
 	}
-	names, err := backups(path)
+	names, err := manifestNames(path)
 	if err == nil && len(names) == 0 {
 		err = errors.New("the directory has no backup")
 	}
 	if err != nil {
-		return nil, unreadable(path, err)
+		return nil, readError(path, err)
 	}
 	slices.Reverse(names)
 	for i, name := range names {
@@ -37,7 +37,7 @@ func Latest(path string) ([]string, error) {
 	return names, nil
 }
 
-func unreadable(path string, err error) error {
+func readError(path string, err error) error {
 	var inner *os.PathError
 	if errors.As(err, &inner) {
 		err = inner.Err
@@ -52,23 +52,23 @@ func Open(path string) (io.ReadSeekCloser, error) {
 		return nil, err
 	}
 	path = list[0]
-	if filepath.Ext(path) != suffix {
+	if filepath.Ext(path) != manifestSuffix {
 		f, err := os.Open(path)
 		if err != nil {
-			return nil, unreadable(path, err)
+			return nil, readError(path, err)
 		}
 		return f, nil
 	}
-	l, err := read(path)
+	l, err := readManifest(path)
 	if err != nil {
-		return nil, unreadable(path, err)
+		return nil, readError(path, err)
 	}
-	r := &reader{path: path, digests: l.digests, ends: make([]int64, len(l.digests)), loaded: -1}
+	r := &chunkReader{path: path, digests: l.digests, ends: make([]int64, len(l.digests)), chunkIndex: -1}
 	end := int64(0)
 	for i, digest := range l.digests {
 		info, err := os.Stat(r.chunkPath(digest))
 		if err != nil {
-			return nil, unreadable(path, err)
+			return nil, readError(path, err)
 		}
 		end += info.Size()
 		r.ends[i] = end
@@ -76,42 +76,42 @@ func Open(path string) (io.ReadSeekCloser, error) {
 	return r, nil
 }
 
-// reader reads the archive of a list.
-type reader struct {
-	path    string // of the list
-	digests []string
-	ends    []int64 // where each chunk ends
-	at      int64
-	loaded  int // the number of the chunk in memory
-	chunk   []byte
+// chunkReader reads the archive of a list.
+type chunkReader struct {
+	path       string // of the list
+	digests    []string
+	ends       []int64 // where each chunk ends
+	offset     int64
+	chunkIndex int // the number of the chunk in memory
+	chunk      []byte
 }
 
-func (r *reader) chunkPath(digest string) string {
+func (r *chunkReader) chunkPath(digest string) string {
 	return chunkPath(filepath.Join(filepath.Dir(r.path), "chunks"), digest)
 }
 
-func (r *reader) Close() error { return nil }
+func (r *chunkReader) Close() error { return nil }
 
-func (r *reader) Seek(offset int64, whence int) (int64, error) {
+func (r *chunkReader) Seek(offset int64, whence int) (int64, error) {
 	switch whence {
 	case io.SeekCurrent:
-		offset += r.at
+		offset += r.offset
 	case io.SeekEnd:
 		offset += r.ends[len(r.ends)-1]
 	}
 	if offset < 0 {
 		return 0, fs.ErrInvalid
 	}
-	r.at = offset
+	r.offset = offset
 	return offset, nil
 }
 
-func (r *reader) Read(p []byte) (int, error) {
-	i, _ := slices.BinarySearch(r.ends, r.at+1) // the first chunk that ends behind the next byte
+func (r *chunkReader) Read(p []byte) (int, error) {
+	i, _ := slices.BinarySearch(r.ends, r.offset+1) // the first chunk that ends behind the next byte
 	if i == len(r.ends) {
 		return 0, io.EOF
 	}
-	if i != r.loaded {
+	if i != r.chunkIndex {
 		digest := r.digests[i]
 		chunk, err := os.ReadFile(r.chunkPath(digest))
 		if err != nil {
@@ -120,9 +120,9 @@ func (r *reader) Read(p []byte) (int, error) {
 		if sum := sha256.Sum256(chunk); hex.EncodeToString(sum[:]) != digest {
 			return 0, fmt.Errorf("%s is damaged, because its chunk %.12s has changed\nhint: restore another backup from the same directory", r.path, digest)
 		}
-		r.chunk, r.loaded = chunk, i
+		r.chunk, r.chunkIndex = chunk, i
 	}
-	n := copy(p, r.chunk[int64(len(r.chunk))-(r.ends[i]-r.at):])
-	r.at += int64(n)
+	n := copy(p, r.chunk[int64(len(r.chunk))-(r.ends[i]-r.offset):])
+	r.offset += int64(n)
 	return n, nil
 }

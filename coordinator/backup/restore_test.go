@@ -58,12 +58,12 @@ func TestDamagedBackupIsNotRestored(t *testing.T) {
 		"missing chunk": func(_, chunk string) error { return os.Remove(chunk) },
 		"missing list":  func(list, _ string) error { return os.Remove(list) },
 		"newer format":  func(list, _ string) error { return os.WriteFile(list, nil, 0o600) },
-		"cut list":      func(list, _ string) error { return os.WriteFile(list, []byte(firstLine+"a"), 0o600) },
-		"bad file line": func(list, _ string) error { return os.WriteFile(list, []byte(firstLine+"file x\n"), 0o600) },
+		"cut list":      func(list, _ string) error { return os.WriteFile(list, []byte(manifestHeader+"a"), 0o600) },
+		"bad file line": func(list, _ string) error { return os.WriteFile(list, []byte(manifestHeader+"file x\n"), 0o600) },
 	} {
 		_, dir := smallBackup(t, Writer{})
 		chunks, _ := filepath.Glob(filepath.Join(dir, "chunks", "*", "*"))
-		if err := damage(filepath.Join(dir, firstBackup.Format(nameLayout)), chunks[0]); err != nil {
+		if err := damage(filepath.Join(dir, firstBackup.Format(manifestNameLayout)), chunks[0]); err != nil {
 			t.Fatal(err)
 		}
 		r, err := Open(dir)

@@ -30,8 +30,8 @@ func (e *ReplacedError) Error() string {
 // Unwrap returns the class of the error.
 func (e *ReplacedError) Unwrap() error { return sweeps.ErrUnavailable }
 
-// read loads the writer of a directory; the zero value if none is recorded.
-func (w *Writer) read(dir string) error {
+// loadFrom loads the writer of a directory; the zero value if none is recorded.
+func (w *Writer) loadFrom(dir string) error {
 	err := fileio.ReadJSON(filepath.Join(dir, writerFile), w)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -43,24 +43,24 @@ const writerFile = "writer.json"
 
 // WriterOf returns the coordinator whose records a directory has; the zero value if that is not known.
 func WriterOf(dir string) (w Writer) {
-	_ = w.read(dir) // an archive, or a directory of an earlier version, names none
+	_ = w.loadFrom(dir) // an archive, or a directory of an earlier version, names none
 	return w
 }
 
 // Claim names the writer in a directory, if there is one. The error is a ReplacedError if the directory names a later restore of the same
 // records.
 func (w Writer) Claim(dir string) error {
-	var now Writer
+	var current Writer
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return nil //nolint:nilerr // the directory may be made, or mounted, later
 	}
-	if err := now.read(dir); err != nil {
+	if err := current.loadFrom(dir); err != nil {
 		return err
 	}
 	switch {
-	case now.Home == w.Home && now.Restored > w.Restored:
-		return &ReplacedError{now}
-	case now == w:
+	case current.Home == w.Home && current.Restored > w.Restored:
+		return &ReplacedError{current}
+	case current == w:
 		return nil
 	}
 	return fileio.ReplaceJSON(filepath.Join(dir, writerFile), w)

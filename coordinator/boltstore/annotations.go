@@ -20,7 +20,7 @@ func putAnnotations(tx *bbolt.Tx, list []sweeps.AnnotationChange) error {
 		return err
 	}
 	for _, change := range list {
-		number := numberOf(tx.Bucket(sweepIDsBucket), change.Sweep)
+		number := sweepNumberOf(tx.Bucket(sweepIDsBucket), change.Sweep)
 		if number == 0 {
 			continue
 		}
@@ -52,7 +52,7 @@ func putAnnotations(tx *bbolt.Tx, list []sweeps.AnnotationChange) error {
 func (s *stateStore) Annotations(id sweeps.SweepID) (annotations map[int64]sweeps.Annotation, err error) {
 	err = s.f.view(func(tx *bbolt.Tx) error {
 		annotations = map[int64]sweeps.Annotation{}
-		bucket, number := tx.Bucket(annotationsBucket), numberOf(tx.Bucket(sweepIDsBucket), id)
+		bucket, number := tx.Bucket(annotationsBucket), sweepNumberOf(tx.Bucket(sweepIDsBucket), id)
 		if bucket == nil || number == 0 {
 			return nil
 		}
@@ -60,7 +60,7 @@ func (s *stateStore) Annotations(id sweeps.SweepID) (annotations map[int64]sweep
 		for k, v := c.Seek(rowKey(number, 0)); k != nil && binary.BigEndian.Uint32(k) == number; k, v = c.Next() {
 			var annotation sweeps.Annotation
 			if err := json.Unmarshal(v, &annotation); err != nil {
-				return damaged(s.f.path, fmt.Sprintf("the tags of trial %s/%d: %v", id, rowIndex(k), err))
+				return newDamagedError(s.f.path, fmt.Sprintf("the tags of trial %s/%d: %v", id, rowIndex(k), err))
 			}
 			annotations[rowIndex(k)] = annotation
 		}

@@ -31,15 +31,15 @@ type artifactStore struct {
 	root     string
 	readOnly bool
 
-	mu    sync.Mutex // held while a list is written, or a content replaced
-	known bool       // size has been computed
-	size  int64
+	mu          sync.Mutex // held while a list is written, or a content replaced
+	isSizeKnown bool       // size has been computed
+	size        int64
 }
 
-// artifactFolder is the directory in the home. listFile is the list in a sweep's directory.
+// artifactDir is the directory in the home. listFile is the list in a sweep's directory.
 const (
-	artifactFolder = "gathered"
-	listFile       = "list"
+	artifactDir = "gathered"
+	listFile    = "list"
 	// linkSuffix ends the name of a large content that is a hard link to a worker's file.
 	linkSuffix = ".link"
 )
@@ -57,20 +57,20 @@ type artifactLine struct {
 	Gone    bool   `json:"gone,omitempty"`   // the artifact was deleted
 }
 
-func (s *artifactStore) folder(id sweeps.SweepID) (string, error) {
-	return filepath.Join(s.root, string(id)), checkName(string(id))
+func (s *artifactStore) sweepDir(id sweeps.SweepID) (string, error) {
+	return filepath.Join(s.root, string(id)), checkFileName(string(id))
 }
 
-// path returns the file with the content of an artifact.
-func (s *artifactStore) path(trial sweeps.TrialKey, name string) (string, error) {
-	dir, err := s.folder(trial.Sweep)
+// contentPath returns the file with the content of an artifact.
+func (s *artifactStore) contentPath(trial sweeps.TrialKey, name string) (string, error) {
+	dir, err := s.sweepDir(trial.Sweep)
 	hash := sha256.Sum256([]byte(name))
 	return filepath.Join(dir, strconv.FormatInt(trial.Index, 10), hex.EncodeToString(hash[:16])), err
 }
 
 // Put implements files.ArtifactStore.
 func (s *artifactStore) Put(a sweeps.Artifact, r io.Reader) error {
-	path, err := s.path(a.Ref.TrialKey, a.Name)
+	path, err := s.contentPath(a.Ref.TrialKey, a.Name)
 	if err != nil {
 		return err
 	}
@@ -83,16 +83,16 @@ func (s *artifactStore) Put(a sweeps.Artifact, r io.Reader) error {
 	part := ""
 	a.Kept = r != nil
 	if a.Kept {
-		if part, a.Size, err = writePart(path, r, a.IsReplaced()); err != nil {
+		if part, a.Size, err = writePartFile(path, r, a.IsReplaced()); err != nil {
 			return err
 		}
 	}
-	return s.install(a, path, part, lineOf(a))
+	return s.commitArtifact(a, path, part, newArtifactLine(a))
 }
 
 // Link implements files.ArtifactStore.
 func (s *artifactStore) Link(a sweeps.Artifact, from string, modified time.Time, large bool) (linked bool, err error) {
-	path, err := s.path(a.Ref.TrialKey, a.Name)
+	path, err := s.contentPath(a.Ref.TrialKey, a.Name)
 	if err != nil || s.readOnly {
 		return false, err
 	}
@@ -102,7 +102,7 @@ func (s *artifactStore) Link(a sweeps.Artifact, from string, modified time.Time,
 		return false, nil
 	}
 	workers := filepath.Join(filepath.Dir(s.root), "worker")
-	source, err := statBelow(workers, within)
+	source, err := statWithinDir(workers, within)
 	if err != nil || !source.Mode().IsRegular() || source.Size() != a.Size || !source.ModTime().Equal(modified) {
 		return false, nil // the file is on another machine
 	}
@@ -120,18 +120,18 @@ func (s *artifactStore) Link(a sweeps.Artifact, from string, modified time.Time,
 	}
 	a.Kept = !large
 	if a.Kept {
-		return true, s.install(a, path, part, lineOf(a))
+		return true, s.commitArtifact(a, path, part, newArtifactLine(a))
 	}
-	line := lineOf(a)
+	line := newArtifactLine(a)
 	line.Linked = true
 	if err := os.Rename(part, path+linkSuffix); err != nil {
 		return false, storageError("write", path, err)
 	}
-	return true, s.install(a, path, "", line)
+	return true, s.commitArtifact(a, path, "", line)
 }
 
-// statBelow describes a file below dir. Symbolic links must not lead out of dir.
-func statBelow(dir, name string) (fs.FileInfo, error) {
+// statWithinDir describes a file below dir. Symbolic links must not lead out of dir.
+func statWithinDir(dir, name string) (fs.FileInfo, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func statBelow(dir, name string) (fs.FileInfo, error) {
 
 // Forget implements files.ArtifactStore.
 func (s *artifactStore) Forget(a sweeps.Artifact) error {
-	path, err := s.path(a.Ref.TrialKey, a.Name)
+	path, err := s.contentPath(a.Ref.TrialKey, a.Name)
 	if err != nil {
 		return err
 	}
@@ -150,21 +150,21 @@ func (s *artifactStore) Forget(a sweeps.Artifact) error {
 		return storageError("make the directory of", path, err)
 	}
 	a.Kept = false
-	line := lineOf(a)
+	line := newArtifactLine(a)
 	line.Gone = true
-	return s.install(a, path, "", line)
+	return s.commitArtifact(a, path, "", line)
 }
 
-// install moves the content of a kept artifact from part to path, removes its earlier content, and appends its line to the list.
-func (s *artifactStore) install(a sweeps.Artifact, path, part string, line artifactLine) error {
+// commitArtifact moves the content of a kept artifact from part to path, removes its earlier content, and appends its line to the list.
+func (s *artifactStore) commitArtifact(a sweeps.Artifact, path, part string, line artifactLine) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !line.Linked {
 		_ = os.Remove(path + linkSuffix) // few artifacts have one
 	}
-	size, err := s.total()
+	size, err := s.totalSize()
 	if err != nil {
-		return errors.Join(err, removePart(part))
+		return errors.Join(err, removePartFile(part))
 	}
 	if part != path { // otherwise there was no earlier content
 		if info, err := os.Stat(path); err == nil {
@@ -176,19 +176,19 @@ func (s *artifactStore) install(a sweeps.Artifact, path, part string, line artif
 			err = nil
 		}
 		if err != nil {
-			return errors.Join(storageError("write", path, err), removePart(part))
+			return errors.Join(storageError("write", path, err), removePartFile(part))
 		}
 	}
 	if a.Kept {
 		size += a.Size
 	}
 	s.size = size
-	return s.note(a.Ref.Sweep, line)
+	return s.appendToList(a.Ref.Sweep, line)
 }
 
-// writePart writes a content to a temporary file beside path. If path does not exist, it writes
+// writePartFile writes a content to a temporary file beside path. If path does not exist, it writes
 // there at once: no list names the content yet. Only a content without another copy must be durable.
-func writePart(path string, r io.Reader, durable bool) (part string, size int64, err error) {
+func writePartFile(path string, r io.Reader, durable bool) (part string, size int64, err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		f, err = os.CreateTemp(filepath.Dir(path), "*"+partSuffix)
@@ -200,24 +200,24 @@ func writePart(path string, r io.Reader, durable bool) (part string, size int64,
 		err = errors.Join(f.Sync(), fileio.SyncDir(filepath.Dir(path)))
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
-		return "", 0, errors.Join(storageError("write", path, err), removePart(f.Name()))
+		return "", 0, errors.Join(storageError("write", path, err), removePartFile(f.Name()))
 	}
 	return f.Name(), size, nil
 }
 
-func removePart(part string) error {
+func removePartFile(part string) error {
 	if part == "" {
 		return nil
 	}
 	return os.Remove(part)
 }
 
-func lineOf(a sweeps.Artifact) artifactLine {
+func newArtifactLine(a sweeps.Artifact) artifactLine {
 	return artifactLine{Index: a.Ref.Index, Name: a.Name, Attempt: a.Ref.Attempt, Size: a.Size, Saved: a.Saved.UnixMilli(), Worker: a.Worker, Kept: a.Kept}
 }
 
-// note adds a line to the list of a sweep. The caller holds mu.
-func (s *artifactStore) note(id sweeps.SweepID, l artifactLine) (err error) {
+// appendToList adds a line to the list of a sweep. The caller holds mu.
+func (s *artifactStore) appendToList(id sweeps.SweepID, l artifactLine) (err error) {
 	line, err := json.Marshal(l)
 	if err != nil {
 		return err
@@ -240,11 +240,13 @@ func (s *artifactStore) note(id sweeps.SweepID, l artifactLine) (err error) {
 }
 
 // List implements files.ArtifactStore.
-func (s *artifactStore) List(id sweeps.SweepID) ([]sweeps.Artifact, error) { return s.list(id, true) }
+func (s *artifactStore) List(id sweeps.SweepID) ([]sweeps.Artifact, error) {
+	return s.readList(id, true)
+}
 
-// list reads the list of a sweep. withLinks says whether large linked contents count as kept.
-func (s *artifactStore) list(id sweeps.SweepID, withLinks bool) ([]sweeps.Artifact, error) {
-	dir, err := s.folder(id)
+// readList reads the list of a sweep. withLinks says whether large linked contents count as kept.
+func (s *artifactStore) readList(id sweeps.SweepID, withLinks bool) ([]sweeps.Artifact, error) {
+	dir, err := s.sweepDir(id)
 	if err != nil {
 		return nil, err
 	}
@@ -260,7 +262,7 @@ func (s *artifactStore) list(id sweeps.SweepID, withLinks bool) ([]sweeps.Artifa
 		index int64
 		name  string
 	}
-	at := map[key]int{}
+	positions := map[key]int{}
 	var list []sweeps.Artifact
 	for text := range bytes.Lines(b) {
 		var l artifactLine
@@ -272,7 +274,7 @@ func (s *artifactStore) list(id sweeps.SweepID, withLinks bool) ([]sweeps.Artifa
 			Name: l.Name, Size: l.Size, Saved: time.UnixMilli(l.Saved), Worker: l.Worker, Kept: l.Kept,
 		}
 		if l.Linked && withLinks {
-			content, _ := s.path(a.Ref.TrialKey, a.Name) // the id was checked above
+			content, _ := s.contentPath(a.Ref.TrialKey, a.Name) // the id was checked above
 			_, err := os.Stat(content + linkSuffix)
 			a.Kept = err == nil // a restored home has no links
 		}
@@ -280,11 +282,11 @@ func (s *artifactStore) list(id sweeps.SweepID, withLinks bool) ([]sweeps.Artifa
 			a.Name = ""
 		}
 		k := key{l.Index, l.Name}
-		if i, there := at[k]; there {
+		if i, exists := positions[k]; exists {
 			list[i] = a
 			continue
 		}
-		at[k] = len(list)
+		positions[k] = len(list)
 		list = append(list, a)
 	}
 	list = slices.DeleteFunc(list, func(a sweeps.Artifact) bool { return a.Name == "" })
@@ -294,7 +296,7 @@ func (s *artifactStore) list(id sweeps.SweepID, withLinks bool) ([]sweeps.Artifa
 
 // Open implements files.ArtifactStore.
 func (s *artifactStore) Open(trial sweeps.TrialKey, name string) (io.ReadSeekCloser, error) {
-	path, err := s.path(trial, name)
+	path, err := s.contentPath(trial, name)
 	if err != nil {
 		return nil, err
 	}
@@ -315,32 +317,32 @@ func (s *artifactStore) Open(trial sweeps.TrialKey, name string) (io.ReadSeekClo
 func (s *artifactStore) Size() (int64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.total()
+	return s.totalSize()
 }
 
-// total returns the size of all contents, and computes it only the first time. The caller holds mu.
-func (s *artifactStore) total() (int64, error) {
-	if s.known {
+// totalSize returns the size of all contents, and computes it only the first time. The caller holds mu.
+func (s *artifactStore) totalSize() (int64, error) {
+	if s.isSizeKnown {
 		return s.size, nil
 	}
 	size := int64(0)
-	err := s.each(func(a sweeps.Artifact) {
+	err := s.forEachArtifact(func(a sweeps.Artifact) {
 		if a.Kept {
 			size += a.Size
 		}
 	})
-	s.known, s.size = err == nil, size
+	s.isSizeKnown, s.size = err == nil, size
 	return size, err
 }
 
-// each calls fn with the artifacts of all sweeps.
-func (s *artifactStore) each(fn func(sweeps.Artifact)) error {
+// forEachArtifact calls fn with the artifacts of all sweeps.
+func (s *artifactStore) forEachArtifact(fn func(sweeps.Artifact)) error {
 	entries, err := os.ReadDir(s.root)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return storageError("read", s.root, err)
 	}
 	for _, e := range entries {
-		list, err := s.list(sweeps.SweepID(e.Name()), false)
+		list, err := s.readList(sweeps.SweepID(e.Name()), false)
 		if err != nil {
 			return err
 		}
@@ -353,7 +355,7 @@ func (s *artifactStore) each(fn func(sweeps.Artifact)) error {
 
 // Copies implements files.ArtifactStore.
 func (s *artifactStore) Copies() (kept []sweeps.Artifact, err error) {
-	err = s.each(func(a sweeps.Artifact) {
+	err = s.forEachArtifact(func(a sweeps.Artifact) {
 		if a.Kept {
 			kept = append(kept, a)
 		}
@@ -364,7 +366,7 @@ func (s *artifactStore) Copies() (kept []sweeps.Artifact, err error) {
 
 // Evict implements files.ArtifactStore.
 func (s *artifactStore) Evict(a sweeps.Artifact) error {
-	path, err := s.path(a.Ref.TrialKey, a.Name)
+	path, err := s.contentPath(a.Ref.TrialKey, a.Name)
 	if err != nil {
 		return err
 	}
@@ -378,28 +380,28 @@ func (s *artifactStore) Evict(a sweeps.Artifact) error {
 	}
 	s.size -= a.Size
 	a.Kept = false
-	return s.note(a.Ref.Sweep, lineOf(a))
+	return s.appendToList(a.Ref.Sweep, newArtifactLine(a))
 }
 
 // Remove implements files.ArtifactStore.
 func (s *artifactStore) Remove(id sweeps.SweepID) error {
-	dir, err := s.folder(id)
+	dir, err := s.sweepDir(id)
 	if err != nil {
 		return err
 	}
 	if s.readOnly {
 		return storageError("remove", dir, syscall.EROFS)
 	}
-	defer s.forgetSize()
+	defer s.invalidateSize()
 	if err := os.RemoveAll(dir); err != nil {
 		return storageError("remove", dir, err)
 	}
 	return nil
 }
 
-// forgetSize makes the next call of total compute it again.
-func (s *artifactStore) forgetSize() {
+// invalidateSize makes the next call of total compute it again.
+func (s *artifactStore) invalidateSize() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.known = false
+	s.isSizeKnown = false
 }

@@ -12,7 +12,7 @@ import (
 
 func TestArtifactsAreLinkedOnlyFromWorkerDirectories(t *testing.T) {
 	home := t.TempDir()
-	s := &artifactStore{root: filepath.Join(home, artifactFolder)}
+	s := &artifactStore{root: filepath.Join(home, artifactDir)}
 	modified := time.Unix(1_700_000_000, 0)
 	const own = "worker/0/attempts/s-0-1/artifacts/model"
 	for _, name := range []string{own, "other/artifacts/model"} {

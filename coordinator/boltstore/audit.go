@@ -54,7 +54,7 @@ func (s *stateStore) AuditLog(match func(sweeps.AuditEntry) bool, limit int) (li
 		for k, v := c.Last(); k != nil && (limit <= 0 || len(list) < limit); k, v = c.Prev() {
 			var a sweeps.AuditEntry
 			if err := json.Unmarshal(v, &a); err != nil {
-				return damaged(s.f.path, fmt.Sprintf("an audit log entry: %v", err))
+				return newDamagedError(s.f.path, fmt.Sprintf("an audit log entry: %v", err))
 			}
 			if match(a) {
 				list = append(list, a)

@@ -19,11 +19,11 @@ import (
 	"swath/sweeps"
 )
 
-// accessFolder is the directory of a home with the coordinator's certificate authority, tokens and members.
-const accessFolder = "access"
+// accessDir is the directory of a home with the coordinator's certificate authority, tokens and members.
+const accessDir = "access"
 
-// upFolder is the directory of a home with the list of machines on which swath up started workers.
-const upFolder = "up"
+// upDir is the directory of a home with the list of machines on which swath up started workers.
+const upDir = "up"
 
 // Snapshot calls add for each file of the home that belongs into a backup, as they were at one moment, while the home is in
 // use. It first copies the two databases on the home's own disk, so that a slow add does not block commits. state.db comes
@@ -39,39 +39,39 @@ func (s *Stores) Snapshot(add func(name string, f *os.File) error) error {
 			}
 		}
 	}()
-	known := attempts{}
+	known := attemptCounts{}
 	err := withSnapshot(state, metrics, func(stateTx, metricsTx *bbolt.Tx) (err error) {
 		for i, tx := range []*bbolt.Tx{stateTx, metricsTx} {
-			if copies[i], err = copyOut(tx); err != nil {
+			if copies[i], err = copyToTempFile(tx); err != nil {
 				return err
 			}
 		}
-		return known.read(stateTx)
+		return known.load(stateTx)
 	})
 	if err != nil {
 		return err
 	}
 	home := filepath.Dir(state.path)
 	// Checkpoints come first, because the coordinator deletes old ones when later ones replace them.
-	if err := addTree(add, home, "checkpoints", func(path string) bool { return goodDigest.MatchString(filepath.Base(path)) }); err != nil {
+	if err := backUpDir(add, home, "checkpoints", func(path string) bool { return digestPattern.MatchString(filepath.Base(path)) }); err != nil {
 		return err
 	}
-	if err := addTree(add, home, "logs", known.has); err != nil {
+	if err := backUpDir(add, home, "logs", known.includesLog); err != nil {
 		return err
 	}
-	if err := addShort(add, home, known); err != nil {
+	if err := backUpShortLogs(add, home, known); err != nil {
 		return err
 	}
 	isCopy := func(path string) bool { return filepath.Ext(path) != partSuffix && filepath.Ext(path) != linkSuffix }
-	if err := addTree(add, home, artifactFolder, isCopy); err != nil {
+	if err := backUpDir(add, home, artifactDir, isCopy); err != nil {
 		return err
 	}
 	// With the access directory, workers and users can connect to the restored coordinator as before.
-	if err := addTree(add, home, accessFolder, func(path string) bool { return filepath.Ext(path) == ".json" || filepath.Base(path) == "authority.pem" }); err != nil {
+	if err := backUpDir(add, home, accessDir, func(path string) bool { return filepath.Ext(path) == ".json" || filepath.Base(path) == "authority.pem" }); err != nil {
 		return err
 	}
 	// With the list of machines, swath up finds their workers from the restored home, and starts no others beside them.
-	if err := addTree(add, home, upFolder, func(path string) bool { return filepath.Ext(path) == ".host" || filepath.Base(path) == "name" }); err != nil {
+	if err := backUpDir(add, home, upDir, func(path string) bool { return filepath.Ext(path) == ".host" || filepath.Base(path) == "name" }); err != nil {
 		return err
 	}
 	if err := add(metricsLayout.name, copies[1]); err != nil {
@@ -82,8 +82,8 @@ func (s *Stores) Snapshot(add func(name string, f *os.File) error) error {
 
 // withSnapshot runs fn with read transactions on both files that form one snapshot. A write
 // transaction blocks commits to the first file until both have begun.
-func withSnapshot(first, second *file, fn func(a, b *bbolt.Tx) error) (err error) {
-	defer first.rescue("copy", &err)
+func withSnapshot(first, second *boltFile, fn func(a, b *bbolt.Tx) error) (err error) {
+	defer first.recoverAndWrapError("copy", &err)
 	release := func() {}
 	if !first.db.IsReadOnly() {
 		w, err := first.db.Begin(true)
@@ -107,8 +107,8 @@ func withSnapshot(first, second *file, fn func(a, b *bbolt.Tx) error) (err error
 	return fn(a, b)
 }
 
-// copyOut copies a database to a file on the same disk, which the caller closes and removes.
-func copyOut(tx *bbolt.Tx) (*os.File, error) {
+// copyToTempFile copies a database to a file on the same disk, which the caller closes and removes.
+func copyToTempFile(tx *bbolt.Tx) (*os.File, error) {
 	f, err := os.CreateTemp(filepath.Dir(tx.DB().Path()), "backup-*.tmp")
 	if err != nil {
 		return nil, err
@@ -120,11 +120,11 @@ func copyOut(tx *bbolt.Tx) (*os.File, error) {
 	return f, err
 }
 
-// attempts has the number of attempts of each trial in the snapshot, by the directory of its logs. Logs of later
-// attempts are left out, because the restored coordinator gives their numbers again.
-type attempts map[string]int
+// attemptCounts has the number of attempts of each trial in the snapshot, by the directory of its logs. Logs of later
+// attemptCounts are left out, because the restored coordinator gives their numbers again.
+type attemptCounts map[string]int
 
-func (a attempts) read(tx *bbolt.Tx) error {
+func (a attemptCounts) load(tx *bbolt.Tx) error {
 	return tx.Bucket(sweepIDsBucket).ForEach(func(id, number []byte) error {
 		rows := tx.Bucket(trialsBucket).Cursor()
 		for k, v := rows.Seek(number); k != nil && strings.HasPrefix(string(k), string(number)); k, v = rows.Next() {
@@ -138,19 +138,19 @@ func (a attempts) read(tx *bbolt.Tx) error {
 	})
 }
 
-// has reports whether a log belongs to an attempt in the snapshot.
-func (a attempts) has(path string) bool {
-	folder := filepath.Dir(path)
-	if filepath.Base(path) == shortened {
+// includesLog reports whether a log belongs to an attempt in the snapshot.
+func (a attemptCounts) includesLog(path string) bool {
+	dir := filepath.Dir(path)
+	if filepath.Base(path) == shortenedMarker {
 		return true
 	}
-	n, err := strconv.Atoi(filepath.Base(folder))
-	return err == nil && n <= a[filepath.Dir(folder)]
+	n, err := strconv.Atoi(filepath.Base(dir))
+	return err == nil && n <= a[filepath.Dir(dir)]
 }
 
-// addTree adds the wanted files of a directory of the home. It skips files that are deleted meanwhile.
-func addTree(add func(name string, f *os.File) error, home, folder string, wanted func(path string) bool) error {
-	return filepath.WalkDir(filepath.Join(home, folder), func(path string, d fs.DirEntry, err error) error {
+// backUpDir adds the wanted files of a directory of the home. It skips files that are deleted meanwhile.
+func backUpDir(add func(name string, f *os.File) error, home, dir string, wanted func(path string) bool) error {
+	return filepath.WalkDir(filepath.Join(home, dir), func(path string, d fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
@@ -183,7 +183,7 @@ func Restore(dir string, r io.Reader, by string) (asOf time.Time, err error) {
 	damaged := func(why string) (time.Time, error) {
 		return asOf, fmt.Errorf("%w: the backup cannot be restored: %s", sweeps.ErrInvalid, why)
 	}
-	members := false
+	hasMembers := false
 	for in := tar.NewReader(r); ; {
 		h, err := in.Next()
 		if errors.Is(err, io.EOF) {
@@ -193,22 +193,22 @@ func Restore(dir string, r io.Reader, by string) (asOf time.Time, err error) {
 			return damaged(err.Error())
 		}
 		name := filepath.FromSlash(h.Name)
-		folder, _, _ := strings.Cut(h.Name, "/")
-		known := []string{"logs", "checkpoints", artifactFolder, accessFolder, upFolder, metricsLayout.name, stateLayout.name}
-		if h.Typeflag != tar.TypeReg || !filepath.IsLocal(name) || !slices.Contains(known, folder) {
+		topLevel, _, _ := strings.Cut(h.Name, "/")
+		known := []string{"logs", "checkpoints", artifactDir, accessDir, upDir, metricsLayout.name, stateLayout.name}
+		if h.Typeflag != tar.TypeReg || !filepath.IsLocal(name) || !slices.Contains(known, topLevel) {
 			return damaged(fmt.Sprintf("%q does not belong in a home directory", h.Name))
 		}
 		path := filepath.Join(dir, name)
 		mode := fs.FileMode(0o644)
-		if folder == accessFolder || folder == upFolder {
+		if topLevel == accessDir || topLevel == upDir {
 			mode = 0o600 // others must not read or change them
 		}
 		if err := fileio.MakePrivate(dir); err != nil {
 			return asOf, storageError("create the home directory", dir, err)
 		}
-		members = members || folder == accessFolder
+		hasMembers = hasMembers || topLevel == accessDir
 		if h.Name == stateLayout.name {
-			if members {
+			if hasMembers {
 				asOf = h.ModTime // state.db was copied for the backup
 			}
 			return asOf, restoreFile(path, mode, in, func(file string) error { return markRestored(file, by, h.ModTime) })
@@ -220,9 +220,9 @@ func Restore(dir string, r io.Reader, by string) (asOf time.Time, err error) {
 }
 
 // restoreFile writes a file under a temporary name, and then renames it. complete may change it before; nil if it is complete.
-func restoreFile(path string, mode fs.FileMode, r io.Reader, complete func(file string) error) error {
-	folderMode := mode | mode>>2&0o111 // whoever may read the file may enter its directory
-	if err := os.MkdirAll(filepath.Dir(path), folderMode); err != nil {
+func restoreFile(path string, mode fs.FileMode, r io.Reader, beforeRename func(file string) error) error {
+	dirMode := mode | mode>>2&0o111 // whoever may read the file may enter its directory
+	if err := os.MkdirAll(filepath.Dir(path), dirMode); err != nil {
 		return storageError("make", filepath.Dir(path), err)
 	}
 	f, err := os.OpenFile(path+".restored", os.O_CREATE|os.O_WRONLY|os.O_TRUNC, mode)
@@ -233,8 +233,8 @@ func restoreFile(path string, mode fs.FileMode, r io.Reader, complete func(file 
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return errors.Join(fmt.Errorf("%w: the backup cannot be restored, because it is truncated", sweeps.ErrInvalid), f.Close(), os.Remove(f.Name()))
 	}
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil && complete != nil {
-		if err := complete(f.Name()); err != nil {
+	if err = errors.Join(err, f.Sync(), f.Close()); err == nil && beforeRename != nil {
+		if err := beforeRename(f.Name()); err != nil {
 			return err
 		}
 	}

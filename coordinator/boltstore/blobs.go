@@ -22,19 +22,19 @@ import (
 // blobStore is the files.BlobStore in plain files: checkpoints/DIGEST. The name of a file
 // that has not arrived completely ends in partSuffix.
 type blobStore struct {
-	root     string
-	readOnly bool
-	parts    sync.Map // *partFile by path
-	last     lastWrite
+	root      string
+	readOnly  bool
+	parts     sync.Map // *partFile by path
+	lastWrite lastWrite
 }
 
 const partSuffix = ".part"
 
-var goodDigest = regexp.MustCompile(`^[0-9a-f]{64}$`)
+var digestPattern = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
 // path returns the file of a digest. It checks the digest, because digests come from clients.
 func (c *blobStore) path(digest string) (string, error) {
-	if !goodDigest.MatchString(digest) {
+	if !digestPattern.MatchString(digest) {
 		return "", fmt.Errorf("%w: %.80q is not a SHA-256 in hexadecimal digits", sweeps.ErrInvalid, digest)
 	}
 	return filepath.Join(c.root, digest), nil
@@ -60,7 +60,7 @@ func (c *blobStore) Have(digest string) (size int64, complete bool, err error) {
 
 // Append implements files.BlobStore.
 func (c *blobStore) Append(digest string, offset int64, data []byte) (err error) {
-	defer c.last.note(&err)
+	defer c.lastWrite.recordResult(&err)
 	path, err := c.path(digest)
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (c *blobStore) Append(digest string, offset int64, data []byte) (err error)
 	if c.readOnly {
 		return storageError("write", path, syscall.EROFS)
 	}
-	p := c.take(path)
+	p := c.takeOpenPartFile(path)
 	if p == nil {
 		p = &partFile{}
 		if p.file, p.size, err = openLog(path, true); err != nil {
@@ -85,27 +85,27 @@ func (c *blobStore) Append(digest string, offset int64, data []byte) (err error)
 		return storageError("write", path, err)
 	}
 	p.size += int64(len(data))
-	p.idle = time.AfterFunc(partIdle, func() { _ = c.take(path).close() }) // likewise
+	p.idleTimer = time.AfterFunc(partIdleTimeout, func() { _ = c.takeOpenPartFile(path).close() }) // likewise
 	c.parts.Store(path, p)
 	return nil
 }
 
 // partFile is an incomplete file that stays open between appends, because NFS waits for its server at each close and each stat.
 type partFile struct {
-	file *os.File
-	size int64
-	idle *time.Timer // closes the file of an abandoned upload
+	file      *os.File
+	size      int64
+	idleTimer *time.Timer // closes the file of an abandoned upload
 }
 
-// partIdle is how long an incomplete file stays open without an append.
-const partIdle = 10 * time.Second
+// partIdleTimeout is how long an incomplete file stays open without an append.
+const partIdleTimeout = 10 * time.Second
 
-// take hands the open file at path to the caller. It returns nil if there is none.
-func (c *blobStore) take(path string) *partFile {
+// takeOpenPartFile hands the open file at path to the caller. It returns nil if there is none.
+func (c *blobStore) takeOpenPartFile(path string) *partFile {
 	found, _ := c.parts.LoadAndDelete(path)
 	p, _ := found.(*partFile)
 	if p != nil {
-		p.idle.Stop()
+		p.idleTimer.Stop()
 	}
 	return p
 }
@@ -121,19 +121,19 @@ func (p *partFile) close() error {
 // close closes the files of all unfinished uploads.
 func (c *blobStore) close() {
 	for path := range c.parts.Range {
-		_ = c.take(path.(string)).close() // Complete checks the content
+		_ = c.takeOpenPartFile(path.(string)).close() // Complete checks the content
 	}
 }
 
 // Complete implements files.BlobStore.
 func (c *blobStore) Complete(digest string) (err error) {
-	defer c.last.note(&err)
+	defer c.lastWrite.recordResult(&err)
 	path, err := c.path(digest)
 	if err != nil {
 		return err
 	}
 	part := path + partSuffix
-	if err := c.take(part).close(); err != nil {
+	if err := c.takeOpenPartFile(part).close(); err != nil {
 		return storageError("write", part, err)
 	}
 	f, err := os.OpenFile(part, os.O_RDWR, 0)
@@ -188,7 +188,7 @@ func (c *blobStore) Remove(digest string) error {
 	if err != nil {
 		return err
 	}
-	_ = c.take(path + partSuffix).close() // its content is not needed
+	_ = c.takeOpenPartFile(path + partSuffix).close() // its content is not needed
 	for _, file := range []string{path, path + partSuffix} {
 		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return storageError("remove", file, err)
@@ -214,7 +214,7 @@ func (c *blobStore) List() (map[string]int64, error) {
 		}
 		name, part := strings.CutSuffix(e.Name(), partSuffix)
 		switch {
-		case !goodDigest.MatchString(name):
+		case !digestPattern.MatchString(name):
 		case !part:
 			sizes[name] = info.Size()
 		case !c.readOnly && time.Since(info.ModTime()) > 24*time.Hour:

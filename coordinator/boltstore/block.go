@@ -14,7 +14,7 @@ import (
 //
 //	byte     version
 //	uvarint  number of points
-//	column   steps                               ints.go
+//	column   steps                               intcodec.go
 //	column   times, milliseconds since 1970
 //	byte     how a value becomes an integer:
 //	           e < 64   value × 10^e    for values with few decimals: 0.6931
@@ -33,10 +33,10 @@ const (
 	blockVersion   = 1
 	partialVersion = 2 // of blocks with such points
 	epochVersion   = 3
-	// maxBlock is how many points a block may have; a decoder refuses more.
-	maxBlock = 4096
-	// decimals is the greatest e.
-	decimals = 18
+	// maxBlockPoints is how many points a block may have; a decoder refuses more.
+	maxBlockPoints = 4096
+	// maxDecimals is the greatest e.
+	maxDecimals = 18
 	// byBits marks the encoding by bits; s is below 64.
 	byBits = 64
 )
@@ -46,38 +46,38 @@ type point struct {
 	step      int64
 	ms        int64
 	value     float64
-	part      bool
-	final     bool // the trial's result
+	partial   bool
+	isResult  bool // the trial's result
 	rewound   bool
 	hasEpoch  bool
 	epoch     float64
 	lineEpoch float64
 }
 
-func fromPoint(p sweeps.Point) point {
+func toBlockPoint(p sweeps.Point) point {
 	return point{
-		step: p.Step, ms: p.Time.UnixMilli(), value: p.Value, part: p.Partial, final: p.Result, rewound: p.Rewound,
+		step: p.Step, ms: p.Time.UnixMilli(), value: p.Value, partial: p.Partial, isResult: p.Result, rewound: p.Rewound,
 		hasEpoch: p.HasEpoch, epoch: p.Epoch, lineEpoch: p.LineEpoch,
 	}
 }
 
-func (p point) point(metric string) sweeps.Point {
+func (p point) toSweepsPoint(metric string) sweeps.Point {
 	return sweeps.Point{
-		Metric: metric, Step: p.step, Value: p.value, Time: time.UnixMilli(p.ms).UTC(), Partial: p.part, Result: p.final, Rewound: p.rewound,
+		Metric: metric, Step: p.step, Value: p.value, Time: time.UnixMilli(p.ms).UTC(), Partial: p.partial, Result: p.isResult, Rewound: p.rewound,
 		HasEpoch: p.hasEpoch, Epoch: p.epoch, LineEpoch: p.lineEpoch,
 	}
 }
 
 // blockEncoder encodes blocks and reuses its memory.
 type blockEncoder struct {
-	column
+	intEncoder
 	ints       []int64
 	best, next []byte
 }
 
-// append encodes up to maxBlock points.
+// append encodes up to maxBlockPoints points.
 func (e *blockEncoder) append(b []byte, points []point) []byte {
-	partial := slices.ContainsFunc(points, func(p point) bool { return p.part || p.final || p.rewound })
+	partial := slices.ContainsFunc(points, func(p point) bool { return p.partial || p.isResult || p.rewound })
 	version := byte(blockVersion)
 	if slices.ContainsFunc(points, func(p point) bool { return p.hasEpoch || p.lineEpoch > 0 }) {
 		version = epochVersion
@@ -90,12 +90,12 @@ func (e *blockEncoder) append(b []byte, points []point) []byte {
 	for _, p := range points {
 		e.ints = append(e.ints, p.step)
 	}
-	b = e.column.append(b, e.ints)
+	b = e.intEncoder.append(b, e.ints)
 	e.ints = e.ints[:0]
 	for _, p := range points {
 		e.ints = append(e.ints, p.ms)
 	}
-	b = e.column.append(b, e.ints)
+	b = e.intEncoder.append(b, e.ints)
 	b = e.appendValues(b, points)
 	if version == blockVersion {
 		return b
@@ -103,16 +103,16 @@ func (e *blockEncoder) append(b []byte, points []point) []byte {
 	e.ints = e.ints[:0]
 	for _, p := range points {
 		n := int64(0)
-		if p.part {
+		if p.partial {
 			n = 1
-		} else if p.final {
+		} else if p.isResult {
 			n = 2
 		} else if p.rewound {
 			n = 3
 		}
 		e.ints = append(e.ints, n)
 	}
-	b = e.column.append(b, e.ints)
+	b = e.intEncoder.append(b, e.ints)
 	if version == partialVersion {
 		return b
 	}
@@ -129,30 +129,30 @@ func (e *blockEncoder) append(b []byte, points []point) []byte {
 // appendValues encodes the values in each way that may suit them, and keeps the
 // shortest.
 func (e *blockEncoder) appendValues(b []byte, points []point) []byte {
-	all, most := shifts(points)
-	e.best = e.appendAs(e.best[:0], points, byBits+all)
-	try := func(way byte) {
-		e.next = e.appendAs(e.next[:0], points, way)
+	all, finite := commonTrailingZeroBits(points)
+	e.best = e.appendValuesAs(e.best[:0], points, byBits+all)
+	try := func(encoding byte) {
+		e.next = e.appendValuesAs(e.next[:0], points, encoding)
 		if len(e.next) < len(e.best) {
 			e.best, e.next = e.next, e.best
 		}
 	}
-	if most > all {
-		try(byBits + most)
+	if finite > all {
+		try(byBits + finite)
 	}
-	if exp, ok := exponent(points); ok {
+	if exp, ok := decimalPlaces(points); ok {
 		try(exp)
 	}
 	return append(b, e.best...)
 }
 
-// appendAs encodes the values in one way.
-func (e *blockEncoder) appendAs(b []byte, points []point, way byte) []byte {
-	b = append(b, way)
+// appendValuesAs encodes the values in one way.
+func (e *blockEncoder) appendValuesAs(b []byte, points []point, encoding byte) []byte {
+	b = append(b, encoding)
 	e.ints = e.ints[:0]
 	exceptions := 0
 	for _, p := range points {
-		if n, ok := toInt(p.value, way); ok {
+		if n, ok := encodeValue(p.value, encoding); ok {
 			e.ints = append(e.ints, n)
 		} else {
 			exceptions++
@@ -162,14 +162,14 @@ func (e *blockEncoder) appendAs(b []byte, points []point, way byte) []byte {
 	if exceptions > 0 {
 		last := 0
 		for i, p := range points {
-			if _, ok := toInt(p.value, way); !ok {
+			if _, ok := encodeValue(p.value, encoding); !ok {
 				b = binary.AppendUvarint(b, uint64(i-last))
 				b = appendFloat(b, p.value)
 				last = i
 			}
 		}
 	}
-	return e.column.append(b, e.ints)
+	return e.intEncoder.append(b, e.ints)
 }
 
 // decodeBlock appends a block's points. b must be exactly one block.
@@ -180,7 +180,7 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 		return nil, errCorrupt
 	}
 	n := d.uvarint()
-	if d.err != nil || n > maxBlock {
+	if d.err != nil || n > maxBlockPoints {
 		return nil, errCorrupt
 	}
 	count := int(n)
@@ -205,8 +205,8 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 			return nil, errCorrupt
 		}
 		for i, n := range kinds {
-			block[i].part = n != 0 && n != 2 && n != 3
-			block[i].final = n == 2
+			block[i].partial = n != 0 && n != 2 && n != 3
+			block[i].isResult = n == 2
 			block[i].rewound = n == 3
 		}
 	}
@@ -223,7 +223,7 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 			}
 		}
 	}
-	if d.end() != nil {
+	if d.checkFullyRead() != nil {
 		return nil, errCorrupt
 	}
 	return points, nil
@@ -232,38 +232,40 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 // readValues reads what appendValues wrote into the values of a block's points, and reports whether it is intact. scratch is an
 // empty slice whose memory it may use.
 func (d *decoder) readValues(block []point, scratch []int64) bool {
-	way := d.byte()
+	encoding := d.byte()
 	exceptions := d.uvarint()
 	n := uint64(len(block))
-	if d.err != nil || exceptions > n || !validWay(way) {
+	if d.err != nil || exceptions > n || !isValidEncoding(encoding) {
 		return false
 	}
-	at := make(map[int]bool, exceptions)
+	isException := make(map[int]bool, exceptions)
 	position := uint64(0)
 	for range exceptions {
 		position += d.uvarint()
-		if d.err != nil || position >= n || at[int(position)] {
+		if d.err != nil || position >= n || isException[int(position)] {
 			return false
 		}
-		at[int(position)] = true
+		isException[int(position)] = true
 		block[position].value = d.float()
 	}
-	values := d.readInts(scratch, len(block)-len(at))
-	if d.err != nil || len(values) != len(block)-len(at) {
+	values := d.readInts(scratch, len(block)-len(isException))
+	if d.err != nil || len(values) != len(block)-len(isException) {
 		return false
 	}
 	for i := range block {
-		if !at[i] {
-			block[i].value, values = fromInt(values[0], way), values[1:]
+		if !isException[i] {
+			block[i].value, values = decodeValue(values[0], encoding), values[1:]
 		}
 	}
 	return true
 }
 
-func validWay(way byte) bool { return way <= decimals || (way >= byBits && way < 2*byBits) }
+func isValidEncoding(encoding byte) bool {
+	return encoding <= maxDecimals || (encoding >= byBits && encoding < 2*byBits)
+}
 
 // powers of ten; all of them are exact.
-var pow10 = func() (p [decimals + 1]float64) {
+var pow10 = func() (p [maxDecimals + 1]float64) {
 	p[0] = 1
 	for i := 1; i < len(p); i++ {
 		p[i] = p[i-1] * 10
@@ -273,12 +275,12 @@ var pow10 = func() (p [decimals + 1]float64) {
 
 const signBit = 1 << 63
 
-// toInt returns the integer for a value. It is not ok if fromInt would not restore
+// encodeValue returns the integer for a value. It is not ok if decodeValue would not restore
 // exactly that value.
-func toInt(v float64, way byte) (int64, bool) {
-	if way >= byBits {
+func encodeValue(v float64, encoding byte) (int64, bool) {
+	if encoding >= byBits {
 		b := math.Float64bits(v)
-		shift := way - byBits
+		shift := encoding - byBits
 		magnitude := b &^ signBit
 		if magnitude&(1<<shift-1) != 0 {
 			return 0, false
@@ -291,27 +293,27 @@ func toInt(v float64, way byte) (int64, bool) {
 	}
 	// The division of two exact floats is rounded correctly. So it yields the float
 	// nearest to the decimal number, as parsing the decimal digits does.
-	f := math.RoundToEven(v * pow10[way])
+	f := math.RoundToEven(v * pow10[encoding])
 	if !(math.Abs(f) < 1<<53) {
 		return 0, false
 	}
 	n := int64(f)
-	return n, math.Float64bits(float64(n)/pow10[way]) == math.Float64bits(v)
+	return n, math.Float64bits(float64(n)/pow10[encoding]) == math.Float64bits(v)
 }
 
-func fromInt(n int64, way byte) float64 {
-	if way >= byBits {
-		shift := way - byBits
+func decodeValue(n int64, encoding byte) float64 {
+	if encoding >= byBits {
+		shift := encoding - byBits
 		if n < 0 {
 			return math.Float64frombits(uint64(^n)<<shift | signBit)
 		}
 		return math.Float64frombits(uint64(n) << shift)
 	}
-	return float64(n) / pow10[way]
+	return float64(n) / pow10[encoding]
 }
 
-// shifts returns how many low bits are zero in all values, and in all finite values.
-func shifts(points []point) (all, most byte) {
+// commonTrailingZeroBits returns how many low bits are zero in all values, and in all finite values.
+func commonTrailingZeroBits(points []point) (all, finite byte) {
 	const limit = 52 // the mantissa
 	low, lowFinite := limit, limit
 	for _, p := range points {
@@ -324,17 +326,17 @@ func shifts(points []point) (all, most byte) {
 	return byte(low), byte(lowFinite)
 }
 
-// exponent returns how many decimals the values have. It is not ok if more than a
+// decimalPlaces returns how many decimals the values have. It is not ok if more than a
 // quarter of a sample cannot be written with a few decimals.
-func exponent(points []point) (exp byte, ok bool) {
+func decimalPlaces(points []point) (exp byte, ok bool) {
 	const size = 32
 	stride := max(len(points)/size, 1)
 	seen, fit := 0, 0
 	for i := 0; i < len(points); i += stride {
 		seen++
 		// Most values have as many decimals as the ones before, so the search starts there.
-		for e := exp; e <= decimals; e++ {
-			if _, ok := toInt(points[i].value, e); ok {
+		for e := exp; e <= maxDecimals; e++ {
+			if _, ok := encodeValue(points[i].value, e); ok {
 				exp = e
 				fit++
 				break

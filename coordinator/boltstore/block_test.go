@@ -13,7 +13,7 @@ func valueKinds() map[string]struct {
 } {
 	r := rand.New(rand.NewPCG(21, 22))
 	series := func(f func(i int) float64) []float64 {
-		v := make([]float64, fullBlock)
+		v := make([]float64, fullBlockPoints)
 		for i := range v {
 			v[i] = f(i)
 		}
@@ -47,7 +47,7 @@ func diverging(i int, v float64) float64 {
 
 func TestBlockRoundTripAndSize(t *testing.T) {
 	for name, kind := range valueKinds() {
-		for _, n := range []int{0, 1, 2, 31, 33, smallBlock, len(kind.values)} {
+		for _, n := range []int{0, 1, 2, 31, 33, smallBlockPoints, len(kind.values)} {
 			points := make([]point, n)
 			for i := range points {
 				points[i] = point{step: int64(i), ms: 1_700_000_000_000 + int64(i)*1000, value: kind.values[i]}
@@ -64,7 +64,7 @@ func TestBlockRoundTripAndSize(t *testing.T) {
 					break
 				}
 			}
-			if n == fullBlock {
+			if n == fullBlockPoints {
 				if size := float64(len(b)) / float64(n); size > kind.bytes {
 					t.Errorf("%s takes %.2f bytes a point, want at most %.2f", name, size, kind.bytes)
 				}
@@ -75,12 +75,12 @@ func TestBlockRoundTripAndSize(t *testing.T) {
 
 func TestDecodeBlockRefusesTooManyPoints(t *testing.T) {
 	// A counter takes a few bytes, however many points it claims to have.
-	points := make([]point, maxBlock+1)
+	points := make([]point, maxBlockPoints+1)
 	for i := range points {
 		points[i].step = int64(i)
 	}
-	if _, err := decodeBlock(nil, new(blockEncoder).append(nil, points[:maxBlock])); err != nil {
-		t.Errorf("%d points: %v", maxBlock, err)
+	if _, err := decodeBlock(nil, new(blockEncoder).append(nil, points[:maxBlockPoints])); err != nil {
+		t.Errorf("%d points: %v", maxBlockPoints, err)
 	}
 	if got, err := decodeBlock(nil, new(blockEncoder).append(nil, points)); err == nil {
 		t.Errorf("%d points were decoded, want an error", len(got))
@@ -116,10 +116,10 @@ func FuzzDecodeBlock(f *testing.F) {
 
 func FuzzDecodeSeries(f *testing.F) {
 	s := &series{name: "loss"}
-	if err := s.add(&blockEncoder{}, make([]point, 300), nil); err != nil {
+	if err := s.addPoints(&blockEncoder{}, make([]point, 300), nil); err != nil {
 		f.Fatal(err)
 	}
-	f.Add(s.append(nil))
+	f.Add(s.appendEncoded(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s, err := decodeSeries(b)
 		if err != nil {
@@ -135,8 +135,8 @@ func FuzzDecodeSeries(f *testing.F) {
 		}
 		// What can be read can be appended to.
 		total := 0
-		err = s.add(&blockEncoder{}, make([]point, 10), func(_ uint32, block []byte) error {
-			n, err := blockLen(block)
+		err = s.addPoints(&blockEncoder{}, make([]point, 10), func(_ uint32, block []byte) error {
+			n, err := blockPointCount(block)
 			total += n
 			return err
 		})

@@ -44,10 +44,10 @@ func (c cursor) uvarint() (uint64, cursor) {
 	if len(c) > 0 && c[0] < 0x80 { // most numbers are small
 		return uint64(c[0]), c[1:]
 	}
-	return c.longUvarint()
+	return c.multiByteUvarint()
 }
 
-func (c cursor) longUvarint() (v uint64, rest cursor) {
+func (c cursor) multiByteUvarint() (v uint64, rest cursor) {
 	v, n := binary.Uvarint(c)
 	if n <= 0 {
 		return 0, nil
@@ -55,8 +55,8 @@ func (c cursor) longUvarint() (v uint64, rest cursor) {
 	return v, c[n:]
 }
 
-// skip skips n numbers.
-func (c cursor) skip(n int) cursor {
+// skipVarints skips n numbers.
+func (c cursor) skipVarints(n int) cursor {
 	for ; n > 0; n-- {
 		_, c = c.uvarint()
 	}
@@ -82,15 +82,15 @@ func (c cursor) varint() (int64, cursor) {
 	return int64(v>>1) ^ -int64(v&1), c
 }
 
-// block returns bytes that are prefixed with their length, without copying them.
-func (c cursor) block() ([]byte, cursor) {
+// sizedBytes returns bytes that are prefixed with their length, without copying them.
+func (c cursor) sizedBytes() ([]byte, cursor) {
 	if len(c) > 0 && c[0] < 0x80 && int(c[0]) < len(c) {
 		return c[1 : 1+c[0]], c[1+c[0]:]
 	}
-	return c.longBlock()
+	return c.longSizedBytes()
 }
 
-func (c cursor) longBlock() ([]byte, cursor) {
+func (c cursor) longSizedBytes() ([]byte, cursor) {
 	n, c := c.uvarint()
 	if n > uint64(len(c)) {
 		return nil, nil
@@ -134,8 +134,8 @@ func (d *decoder) bool() bool {
 	return b == 1
 }
 
-// rest continues where a cursor stopped.
-func (d *decoder) rest(c cursor) {
+// advanceTo continues where a cursor stopped.
+func (d *decoder) advanceTo(c cursor) {
 	d.b = c
 	if c == nil {
 		d.fail()
@@ -144,18 +144,18 @@ func (d *decoder) rest(c cursor) {
 
 func (d *decoder) uvarint() uint64 {
 	v, c := cursor(d.b).uvarint()
-	d.rest(c)
+	d.advanceTo(c)
 	return v
 }
 
 func (d *decoder) varint() int64 {
 	v, c := cursor(d.b).varint()
-	d.rest(c)
+	d.advanceTo(c)
 	return v
 }
 
-// count returns the number of elements that follow. Each element takes at least one byte, so a number above the bytes left is malformed.
-func (d *decoder) count() int {
+// elementCount returns the number of elements that follow. Each element takes at least one byte, so a number above the bytes left is malformed.
+func (d *decoder) elementCount() int {
 	n := d.uvarint()
 	if n > uint64(len(d.b)) {
 		d.fail()
@@ -164,13 +164,13 @@ func (d *decoder) count() int {
 	return int(n)
 }
 
-func (d *decoder) block() []byte {
-	b, c := cursor(d.b).block()
-	d.rest(c)
+func (d *decoder) sizedBytes() []byte {
+	b, c := cursor(d.b).sizedBytes()
+	d.advanceTo(c)
 	return b
 }
 
-func (d *decoder) string() string { return string(d.block()) }
+func (d *decoder) string() string { return string(d.sizedBytes()) }
 
 func (d *decoder) float() float64 {
 	if b := d.bytes(8); len(b) == 8 {
@@ -181,12 +181,12 @@ func (d *decoder) float() float64 {
 
 func (d *decoder) time() time.Time {
 	t, c := cursor(d.b).time()
-	d.rest(c)
+	d.advanceTo(c)
 	return t
 }
 
-// end returns an error if the input was malformed or has bytes left over.
-func (d *decoder) end() error {
+// checkFullyRead returns an error if the input was malformed or has bytes left over.
+func (d *decoder) checkFullyRead() error {
 	if d.err == nil && len(d.b) > 0 {
 		d.fail()
 	}

@@ -34,66 +34,66 @@ var columnsKey = []byte("columns")
 
 // cachedBatch is a batch in the file. It covers the indices in [from, to).
 type cachedBatch struct {
-	number   uint32
-	from, to int64
-	at, size int64  // offset and length in the file
-	sum      uint32 // of the batch, which open verifies unless verified is set
-	verified bool
-	batch    *columns.Batch // nil until open has read it
+	sweepNumber  uint32
+	from, to     int64
+	offset, size int64  // offset and length in the file
+	checksum     uint32 // of the batch, which open verifies unless verified is set
+	verified     bool
+	batch        *columns.Batch // nil until open has read it
 }
 
 // rowID names a row by the number of its sweep and its index.
 type rowID struct {
-	number uint32
-	index  int64
+	sweepNumber uint32
+	index       int64
 }
 
 // columnCache is the file columns with an index of its valid batches. It is safe for concurrent use.
 type columnCache struct {
-	mu         sync.Mutex
-	state      *file
-	identity   string
-	path       string // final path; file may still have another name
-	file       *os.File
-	end        int64
-	readOnly   bool // an existing file must not change: other readers may use it
-	written    bool // this process appended entries
-	sweeps     map[uint32][]cachedBatch
-	lastChange uint64         // the latest transaction that changed ended trials
-	grown      map[uint32]int // how many rows were added or changed, by sweep
-	fresh      int            // rows added or changed in all sweeps since markCommitted last returned true
-	rows       int            // of a batch; see batchRows
+	mu             sync.Mutex
+	state          *boltFile
+	identity       string
+	path           string // final path; file may still have another name
+	file           *os.File
+	end            int64
+	readOnly       bool // an existing file must not change: other readers may use it
+	written        bool // this process appended entries
+	sweeps         map[uint32][]cachedBatch
+	lastChange     uint64         // the latest transaction that changed ended trials
+	changesBySweep map[uint32]int // how many rows were added or changed, by sweep
+	recentChanges  int            // rows added or changed in all sweeps since markCommitted last returned true
+	batchRows      int            // of a batch; see batchRows
 
-	// changed lists the rows written since the oldest running scan began. The last of them may belong to a transaction
+	// changedRows lists the rows written since the oldest running scan began. The last of them may belong to a transaction
 	// that is not committed yet. committed counts the rows before them, which every new scan sees.
-	changed   []rowID
-	committed int
-	scans     int
+	changedRows   []rowID
+	committedRows int
+	activeScans   int
 }
 
-// openColumns opens the cache of a home. If the file cannot be written, nothing is cached: every question reads the records.
-func openColumns(dir string, state *file, identity string, opts Options) *columnCache {
+// openColumnCache opens the cache of a home. If the file cannot be written, nothing is cached: every question reads the records.
+func openColumnCache(dir string, state *boltFile, identity string, opts Options) *columnCache {
 	c := &columnCache{
 		state: state, identity: identity, path: filepath.Join(dir, columnsName), readOnly: opts.ReadOnly,
-		sweeps: map[uint32][]cachedBatch{}, grown: map[uint32]int{}, rows: opts.batchRows,
+		sweeps: map[uint32][]cachedBatch{}, changesBySweep: map[uint32]int{}, batchRows: opts.batchRows,
 	}
-	if c.rows == 0 {
-		c.rows = batchRows
+	if c.batchRows == 0 {
+		c.batchRows = batchRows
 	}
-	last, noted, dropped, err := c.signature()
+	last, stamped, lastChange, err := c.readTransactionStamp()
 	if err != nil {
 		return c // the next question hits the error again and reports it
 	}
-	c.lastChange = dropped
+	c.lastChange = lastChange
 	mode := os.O_RDWR
 	if c.readOnly {
 		mode = os.O_RDONLY
 	} else {
-		c.removeLeftOvers()
+		c.removeTempFiles()
 	}
 	if f, err := os.OpenFile(c.path, mode, 0o644); err == nil {
 		c.file = f
-		if c.load(last, noted) != nil {
+		if c.loadIndex(last, stamped) != nil {
 			clear(c.sweeps)
 			c.file, c.end = nil, 0
 			_ = f.Close() // nothing was written to it
@@ -102,45 +102,45 @@ func openColumns(dir string, state *file, identity string, opts Options) *column
 			}
 		}
 	}
-	if !c.readOnly && noted != last {
-		c.signForeign()
+	if !c.readOnly && stamped != last {
+		c.stampForeignRecords()
 	}
 	return c
 }
 
-// signForeign signs records that another program wrote. Without this, a crash before the next commit would cost the file.
-func (c *columnCache) signForeign() {
+// stampForeignRecords signs records that another program wrote. Without this, a crash before the next commit would cost the file.
+func (c *columnCache) stampForeignRecords() {
 	// The error is dropped: the next commit signs the records, too.
 	_ = c.state.update(func(tx *bbolt.Tx) error {
 		if k, _ := tx.Bucket(sweepsBucket).Cursor().First(); k == nil {
 			return errUnchanged // a new home has nothing to sign
 		}
-		return c.sign(tx)
+		return c.stampTransaction(tx)
 	})
 }
 
-// removeLeftOvers removes the temporary files of readers that were killed.
-func (c *columnCache) removeLeftOvers() {
+// removeTempFiles removes the temporary files of readers that were killed.
+func (c *columnCache) removeTempFiles() {
 	list, _ := filepath.Glob(c.path + ".new-*")
 	for _, path := range list {
 		_ = os.Remove(path) // a file that stays only takes space
 	}
 }
 
-// signature returns the number of the last transaction, and the two numbers in columnsKey, which are zero if the key is missing.
-func (c *columnCache) signature() (last, noted, dropped uint64, err error) {
+// readTransactionStamp returns the number of the last transaction, and the two numbers in columnsKey, which are zero if the key is missing.
+func (c *columnCache) readTransactionStamp() (last, stamped, lastChange uint64, err error) {
 	err = c.state.view(func(tx *bbolt.Tx) error {
 		last = uint64(tx.ID())
 		if b := tx.Bucket(metaBucket).Get(columnsKey); len(b) == 16 {
-			noted, dropped = binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])
+			stamped, lastChange = binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])
 		}
 		return nil
 	})
-	return last, noted, dropped, err
+	return last, stamped, lastChange, err
 }
 
-// sign stores the transaction's number in columnsKey: the cache knows its changes. The bucket is so small that this costs no extra page.
-func (c *columnCache) sign(tx *bbolt.Tx) error {
+// stampTransaction stores the transaction's number in columnsKey: the cache knows its changes. The bucket is so small that this costs no extra page.
+func (c *columnCache) stampTransaction(tx *bbolt.Tx) error {
 	c.mu.Lock()
 	b := binary.LittleEndian.AppendUint64(nil, uint64(tx.ID()))
 	b = binary.LittleEndian.AppendUint64(b, c.lastChange)
@@ -148,24 +148,24 @@ func (c *columnCache) sign(tx *bbolt.Tx) error {
 	return tx.Bucket(metaBucket).Put(columnsKey, b)
 }
 
-// load reads the index of the file's batches. It fails if the file does not match the current records. last and noted are
+// loadIndex reads the index of the file's batches. It fails if the file does not match the current records. last and noted are
 // results of signature.
-func (c *columnCache) load(last, noted uint64) (err error) {
+func (c *columnCache) loadIndex(last, stamped uint64) (err error) {
 	var (
-		complete = c.lastChange == 0 // the file has the latest change of ended trials
-		ended    columnEntry
-		newest   uint64 // the latest transaction that a batch was read in
-		batches  int64  // bytes
+		complete  = c.lastChange == 0 // the file has the latest change of ended trials
+		lastEntry columnEntry
+		newest    uint64 // the latest transaction that a batch was read in
+		batches   int64  // bytes
 	)
 	c.end, err = readColumnFile(c.file, c.identity, func(e columnEntry, at int64) {
-		ended = e
+		lastEntry = e
 		switch e.kind {
 		case entryBatch:
 			newest = max(newest, e.tx)
-			c.add(cachedBatch{number: e.number, from: e.from, to: e.to, at: at, size: e.size, sum: e.sum})
+			c.indexBatch(cachedBatch{sweepNumber: e.sweepNumber, from: e.from, to: e.to, offset: at, size: e.size, checksum: e.checksum})
 		case entryDropped:
 			complete = complete || e.tx == c.lastChange
-			c.drop(e.number, e.from, e.to)
+			c.dropBatches(e.sweepNumber, e.from, e.to)
 		case entrySynced:
 			for _, list := range c.sweeps {
 				for i := range list {
@@ -177,8 +177,8 @@ func (c *columnCache) load(last, noted uint64) (err error) {
 	if err != nil {
 		return err
 	}
-	closed := (ended.kind == entryClosed || ended.kind == entrySynced) && ended.tx == last
-	isCurrent := closed || (noted == last && complete)
+	closed := (lastEntry.kind == entryClosed || lastEntry.kind == entrySynced) && lastEntry.tx == last
+	isCurrent := closed || (stamped == last && complete)
 	if !isCurrent || newest > last {
 		return errStaleColumns
 	}
@@ -188,7 +188,7 @@ func (c *columnCache) load(last, noted uint64) (err error) {
 		}
 	}
 	if !c.readOnly {
-		if batches < c.end/2 && c.end > worthwhile {
+		if batches < c.end/2 && c.end > minReclaimBytes {
 			return errStaleColumns // most of the file is stale
 		}
 		return c.file.Truncate(c.end)
@@ -196,22 +196,22 @@ func (c *columnCache) load(last, noted uint64) (err error) {
 	return nil
 }
 
-// of returns the valid batches of a sweep, in order of index.
-func (c *columnCache) of(number uint32) []cachedBatch {
+// batchesOfSweep returns the valid batches of a sweep, in order of index.
+func (c *columnCache) batchesOfSweep(number uint32) []cachedBatch {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.sweeps[number])
 }
 
-// has reports whether a batch covers a row.
-func (c *columnCache) has(r rowID) bool {
+// coversRow reports whether a batch covers a row.
+func (c *columnCache) coversRow(r rowID) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.find(r) >= 0
+	return c.findBatch(r) >= 0
 }
 
-// open returns a batch from the file, and verifies its checksum the first time. A batch that is unreadable or damaged is dropped.
-func (c *columnCache) open(k cachedBatch) (*columns.Batch, error) {
+// openBatch returns a batch from the file, and verifies its checksum the first time. A batch that is unreadable or damaged is dropped.
+func (c *columnCache) openBatch(k cachedBatch) (*columns.Batch, error) {
 	if k.batch != nil {
 		return k.batch, nil
 	}
@@ -221,85 +221,85 @@ func (c *columnCache) open(k cachedBatch) (*columns.Batch, error) {
 	if file == nil {
 		return nil, os.ErrClosed
 	}
-	b, err := columns.Open(file, k.at)
+	b, err := columns.Open(file, k.offset)
 	if err == nil && !k.verified {
 		var sum uint32
-		if sum, err = sumOf(file, k.at, k.size); err == nil && sum != k.sum {
+		if sum, err = checksumSection(file, k.offset, k.size); err == nil && sum != k.checksum {
 			err = errStaleColumns
 		}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	i := c.find(rowID{k.number, k.from})
-	if i < 0 || c.sweeps[k.number][i].at != k.at { // it was dropped meanwhile
+	i := c.findBatch(rowID{k.sweepNumber, k.from})
+	if i < 0 || c.sweeps[k.sweepNumber][i].offset != k.offset { // it was dropped meanwhile
 		return b, err
 	}
 	if err != nil {
-		c.drop(k.number, k.from, k.to)
-		c.append(columnEntry{kind: entryDropped, number: k.number, from: k.from, to: k.to, tx: c.lastChange})
+		c.dropBatches(k.sweepNumber, k.from, k.to)
+		c.appendEntry(columnEntry{kind: entryDropped, sweepNumber: k.sweepNumber, from: k.from, to: k.to, tx: c.lastChange})
 		return nil, err
 	}
-	c.sweeps[k.number][i].batch, c.sweeps[k.number][i].verified = b, true
+	c.sweeps[k.sweepNumber][i].batch, c.sweeps[k.sweepNumber][i].verified = b, true
 	return b, nil
 }
 
-// begin must be called before a scan reads records for a batch, and finish afterwards. The result of begin is for save,
+// beginScan must be called before a scan reads records for a batch, and finish afterwards. The result of begin is for save,
 // which uses it to find rows that changed during the scan.
-func (c *columnCache) begin() int {
+func (c *columnCache) beginScan() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.scans++
-	return c.committed
+	c.activeScans++
+	return c.committedRows
 }
 
-func (c *columnCache) finish() {
+func (c *columnCache) endScan() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.scans--
+	c.activeScans--
 }
 
-// change must be called in each transaction that adds rows or changes rows of ended trials. markCommitted must be called after the transaction.
-func (c *columnCache) change(tx *bbolt.Tx, rows []rowID) {
+// recordChangedRows must be called in each transaction that adds rows or changes rows of ended trials. markCommitted must be called after the transaction.
+func (c *columnCache) recordChangedRows(tx *bbolt.Tx, rows []rowID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.scans == 0 {
-		c.changed, c.committed = c.changed[:0], 0
+	if c.activeScans == 0 {
+		c.changedRows, c.committedRows = c.changedRows[:0], 0
 	}
-	c.changed = append(c.changed, rows...)
-	c.fresh += len(rows)
+	c.changedRows = append(c.changedRows, rows...)
+	c.recentChanges += len(rows)
 	for _, r := range rows {
-		c.grown[r.number]++
-		if i := c.find(r); i >= 0 {
-			k := c.sweeps[r.number][i]
-			c.invalidate(tx, k.number, k.from, k.to)
+		c.changesBySweep[r.sweepNumber]++
+		if i := c.findBatch(r); i >= 0 {
+			k := c.sweeps[r.sweepNumber][i]
+			c.invalidate(tx, k.sweepNumber, k.from, k.to)
 		}
 	}
 }
 
 // markCommitted marks the changed rows as committed. It reports whether enough rows were added to look for new batches.
-func (c *columnCache) markCommitted() (due bool) {
+func (c *columnCache) markCommitted() (batchesDue bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.committed = len(c.changed)
-	due = c.fresh >= c.rows
-	if due {
-		c.fresh = 0
+	c.committedRows = len(c.changedRows)
+	batchesDue = c.recentChanges >= c.batchRows
+	if batchesDue {
+		c.recentChanges = 0
 	}
-	return due
+	return batchesDue
 }
 
-// grownBy returns how many rows of a sweep were added or changed since the home was opened.
-func (c *columnCache) grownBy(number uint32) int {
+// changedRowCount returns how many rows of a sweep were added or changed since the home was opened.
+func (c *columnCache) changedRowCount(number uint32) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.grown[number]
+	return c.changesBySweep[number]
 }
 
-// forget drops the batches of a sweep that was removed.
-func (c *columnCache) forget(tx *bbolt.Tx, number uint32) {
+// dropSweep drops the batches of a sweep that was removed.
+func (c *columnCache) dropSweep(tx *bbolt.Tx, number uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.grown, number)
+	delete(c.changesBySweep, number)
 	if len(c.sweeps[number]) > 0 {
 		c.invalidate(tx, number, 0, math.MaxInt64)
 	}
@@ -308,18 +308,18 @@ func (c *columnCache) forget(tx *bbolt.Tx, number uint32) {
 // invalidate drops the batches that a transaction makes stale, also in the file. If writing fails, the next process that opens
 // the file notices the missing change and discards the file.
 func (c *columnCache) invalidate(tx *bbolt.Tx, number uint32, from, to int64) {
-	c.drop(number, from, to)
+	c.dropBatches(number, from, to)
 	c.lastChange = uint64(tx.ID())
-	c.append(columnEntry{kind: entryDropped, number: number, from: from, to: to, tx: c.lastChange})
+	c.appendEntry(columnEntry{kind: entryDropped, sweepNumber: number, from: from, to: to, tx: c.lastChange})
 }
 
-func (c *columnCache) drop(number uint32, from, to int64) {
+func (c *columnCache) dropBatches(number uint32, from, to int64) {
 	c.sweeps[number] = slices.DeleteFunc(c.sweeps[number], func(k cachedBatch) bool { return k.from < to && from < k.to })
 }
 
-// add adds a batch in order of index, unless another batch covers some of its indices.
-func (c *columnCache) add(k cachedBatch) bool {
-	list := c.sweeps[k.number]
+// indexBatch adds a batch in order of index, unless another batch covers some of its indices.
+func (c *columnCache) indexBatch(k cachedBatch) bool {
+	list := c.sweeps[k.sweepNumber]
 	i := len(list)
 	for i > 0 && list[i-1].from >= k.from {
 		i--
@@ -329,13 +329,13 @@ func (c *columnCache) add(k cachedBatch) bool {
 	if overlapsPrevious || overlapsNext {
 		return false
 	}
-	c.sweeps[k.number] = slices.Insert(list, i, k)
+	c.sweeps[k.sweepNumber] = slices.Insert(list, i, k)
 	return true
 }
 
-// find returns the position of the batch that covers a row; -1 if there is none.
-func (c *columnCache) find(r rowID) int {
-	list := c.sweeps[r.number]
+// findBatch returns the position of the batch that covers a row; -1 if there is none.
+func (c *columnCache) findBatch(r rowID) int {
+	list := c.sweeps[r.sweepNumber]
 	if len(list) == 0 || r.index >= list[len(list)-1].to {
 		return -1
 	}
@@ -351,13 +351,13 @@ func (c *columnCache) find(r rowID) int {
 	return -1
 }
 
-// save appends a batch to the file and returns the batch, backed by the file. It is returned but not kept if its rows
+// saveBatch appends a batch to the file and returns the batch, backed by the file. It is returned but not kept if its rows
 // changed since the scan began, or if writing fails. began is the result of begin. tx is the transaction that the rows
 // were read in. The caller may reuse encoded.
-func (c *columnCache) save(k cachedBatch, encoded []byte, began int, tx uint64) (*columns.Batch, error) {
-	e := columnEntry{kind: entryVoid, number: k.number, from: k.from, to: k.to, tx: tx, size: int64(len(encoded)), sum: sumOfBytes(encoded)}
+func (c *columnCache) saveBatch(k cachedBatch, encoded []byte, began int, tx uint64) (*columns.Batch, error) {
+	e := columnEntry{kind: entryVoid, sweepNumber: k.sweepNumber, from: k.from, to: k.to, tx: tx, size: int64(len(encoded)), checksum: checksumBytes(encoded)}
 	c.mu.Lock()
-	entry, ok := c.append(e)
+	entry, ok := c.appendEntry(e)
 	file := c.file
 	c.mu.Unlock()
 	if !ok {
@@ -371,29 +371,29 @@ func (c *columnCache) save(k cachedBatch, encoded []byte, began int, tx uint64) 
 	if err != nil {
 		return nil, err
 	}
-	k.at = at
+	k.offset = at
 	k.size = e.size
 	k.verified = true
 	k.batch = b
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, r := range c.changed[min(began, len(c.changed)):] {
-		if r.number == k.number && r.index >= k.from && r.index < k.to {
+	for _, r := range c.changedRows[min(began, len(c.changedRows)):] {
+		if r.sweepNumber == k.sweepNumber && r.index >= k.from && r.index < k.to {
 			return b, nil
 		}
 	}
 	e.kind = entryBatch
-	if !c.add(k) { // a concurrent scan kept the same rows
+	if !c.indexBatch(k) { // a concurrent scan kept the same rows
 		return b, nil
 	}
 	_, _ = file.WriteAt(e.encode(), entry) // if this fails, the entry stays void and the next process reads the records
 	return b, nil
 }
 
-// append writes an entry at the end of the file, with room for its batch. It returns the entry's offset.
-func (c *columnCache) append(e columnEntry) (at int64, ok bool) {
-	if !c.writable() {
+// appendEntry writes an entry at the end of the file, with room for its batch. It returns the entry's offset.
+func (c *columnCache) appendEntry(e columnEntry) (at int64, ok bool) {
+	if !c.ensureWritableFile() {
 		return 0, false
 	}
 	if _, err := c.file.WriteAt(e.encode(), c.end); err != nil {
@@ -405,8 +405,8 @@ func (c *columnCache) append(e columnEntry) (at int64, ok bool) {
 	return at, true
 }
 
-// writable creates the file if there is none, and reports whether this process may write it.
-func (c *columnCache) writable() bool {
+// ensureWritableFile creates the file if there is none, and reports whether this process may write it.
+func (c *columnCache) ensureWritableFile() bool {
 	if c.file != nil {
 		return !c.readOnly || c.file.Name() != c.path
 	}
@@ -438,7 +438,7 @@ func (c *columnCache) close() {
 		return
 	}
 	if c.written {
-		err := errors.Join(c.complete(), file.Close()) // Windows cannot rename an open file
+		err := errors.Join(c.writeClosingEntry(), file.Close()) // Windows cannot rename an open file
 		if err == nil && file.Name() != c.path {
 			err = os.Rename(file.Name(), c.path)
 		}
@@ -452,9 +452,9 @@ func (c *columnCache) close() {
 	clear(c.sweeps)
 }
 
-// complete writes the last entry. A read-only process does not sync the file, so that it need not wait for the disk.
-func (c *columnCache) complete() error {
-	last, _, _, err := c.signature()
+// writeClosingEntry writes the last entry. A read-only process does not sync the file, so that it need not wait for the disk.
+func (c *columnCache) writeClosingEntry() error {
+	last, _, _, err := c.readTransactionStamp()
 	if err != nil {
 		return err
 	}
@@ -465,7 +465,7 @@ func (c *columnCache) complete() error {
 		}
 		e.kind = entrySynced
 	}
-	if _, ok := c.append(e); !ok {
+	if _, ok := c.appendEntry(e); !ok {
 		return io.ErrShortWrite
 	}
 	return nil

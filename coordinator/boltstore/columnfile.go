@@ -15,10 +15,10 @@ import (
 
 const (
 	columnsMagic = "swath columns 5\n"
-	// columnsBegin is where the first entry is.
-	columnsBegin = int64(len(columnsMagic)) + identitySize
-	identitySize = 32 // padded with zeros
-	entrySize    = 1 + 4 + 4*8 + 2*4
+	// columnsHeaderSize is where the first entry is.
+	columnsHeaderSize = int64(len(columnsMagic)) + identitySize
+	identitySize      = 32 // padded with zeros
+	entrySize         = 1 + 4 + 4*8 + 2*4
 )
 
 // entryKind says what an entry is.
@@ -35,41 +35,41 @@ const (
 
 // columnEntry precedes a batch, or stands alone.
 type columnEntry struct {
-	kind     entryKind
-	number   uint32 // of the sweep
-	from, to int64  // the range of indices, without to
-	tx       uint64 // the transaction of state.db that a batch was read in, or that changed its trials
-	size     int64  // of the batch
-	sum      uint32 // its checksum
+	kind        entryKind
+	sweepNumber uint32 // of the sweep
+	from, to    int64  // the range of indices, without to
+	tx          uint64 // the transaction of state.db that a batch was read in, or that changed its trials
+	size        int64  // of the batch
+	checksum    uint32 // its checksum
 }
 
-// columnsTable is the polynomial of the checksums. CPUs have an instruction for it.
-var columnsTable = crc32.MakeTable(crc32.Castagnoli)
+// crcTable is the polynomial of the checksums. CPUs have an instruction for it.
+var crcTable = crc32.MakeTable(crc32.Castagnoli)
 
 func (e columnEntry) encode() []byte {
-	b := binary.LittleEndian.AppendUint32([]byte{byte(e.kind)}, e.number)
+	b := binary.LittleEndian.AppendUint32([]byte{byte(e.kind)}, e.sweepNumber)
 	for _, v := range []uint64{uint64(e.from), uint64(e.to), e.tx, uint64(e.size)} {
 		b = binary.LittleEndian.AppendUint64(b, v)
 	}
-	b = binary.LittleEndian.AppendUint32(b, e.sum)
-	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, columnsTable))
+	b = binary.LittleEndian.AppendUint32(b, e.checksum)
+	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, crcTable))
 }
 
 // decodeEntry decodes an entry. It is not ok if the checksum is wrong.
 func decodeEntry(b []byte) (e columnEntry, ok bool) {
-	if len(b) < entrySize || crc32.Checksum(b[:entrySize-4], columnsTable) != binary.LittleEndian.Uint32(b[entrySize-4:]) {
+	if len(b) < entrySize || crc32.Checksum(b[:entrySize-4], crcTable) != binary.LittleEndian.Uint32(b[entrySize-4:]) {
 		return e, false
 	}
 	number := func(i int) uint64 { return binary.LittleEndian.Uint64(b[5+8*i:]) }
 	return columnEntry{
-		kind: entryKind(b[0]), number: binary.LittleEndian.Uint32(b[1:]),
-		from: int64(number(0)), to: int64(number(1)), tx: number(2), size: int64(number(3)), sum: binary.LittleEndian.Uint32(b[37:]),
+		kind: entryKind(b[0]), sweepNumber: binary.LittleEndian.Uint32(b[1:]),
+		from: int64(number(0)), to: int64(number(1)), tx: number(2), size: int64(number(3)), checksum: binary.LittleEndian.Uint32(b[37:]),
 	}, true
 }
 
 // columnsHeader is what the file of a home begins with.
 func columnsHeader(identity string) []byte {
-	b := make([]byte, columnsBegin)
+	b := make([]byte, columnsHeaderSize)
 	copy(b[copy(b, columnsMagic):], identity)
 	return b
 }
@@ -81,7 +81,7 @@ func readColumnFile(f *os.File, identity string, fn func(e columnEntry, at int64
 	if err != nil {
 		return 0, err
 	}
-	begin := make([]byte, columnsBegin)
+	begin := make([]byte, columnsHeaderSize)
 	if _, err := f.ReadAt(begin, 0); err != nil {
 		return 0, err
 	}
@@ -89,7 +89,7 @@ func readColumnFile(f *os.File, identity string, fn func(e columnEntry, at int64
 		return 0, errStaleColumns
 	}
 	b := make([]byte, entrySize)
-	for end = columnsBegin; ; {
+	for end = columnsHeaderSize; ; {
 		if _, err := f.ReadAt(b, end); errors.Is(err, io.EOF) {
 			return end, nil
 		} else if err != nil {
@@ -105,12 +105,12 @@ func readColumnFile(f *os.File, identity string, fn func(e columnEntry, at int64
 	}
 }
 
-// sumOfBytes is the checksum of a batch.
-func sumOfBytes(b []byte) uint32 { return crc32.Checksum(b, columnsTable) }
+// checksumBytes is the checksum of a batch.
+func checksumBytes(b []byte) uint32 { return crc32.Checksum(b, crcTable) }
 
-// sumOf is the checksum of a part of the file.
-func sumOf(f io.ReaderAt, at, size int64) (uint32, error) {
-	h := crc32.New(columnsTable)
+// checksumSection is the checksum of a part of the file.
+func checksumSection(f io.ReaderAt, at, size int64) (uint32, error) {
+	h := crc32.New(crcTable)
 	n, err := io.CopyBuffer(h, io.NewSectionReader(f, at, size), make([]byte, min(size, 1<<18)))
 	if err == nil && n != size {
 		err = io.ErrUnexpectedEOF

@@ -16,7 +16,7 @@ import (
 )
 
 // Questions about trials read columns, not records. Columns are made from the records of ended
-// trials, in batches: in the background (preparer.go), for a question, or when the home is closed.
+// trials, in batches: in the background (cachebuilder.go), for a question, or when the home is closed.
 // Batches are kept in a file of their own (columncache.go). So commits write no columns, and homes of
 // earlier versions are answered as fast as new ones. Trials outside full batches, such as running
 // ones, are read from their records for each question.
@@ -34,25 +34,25 @@ const (
 
 // Columns implements coordinator.Store.
 func (s *stateStore) Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef) (map[string]sweeps.Summary, error)) ([]*columns.Batch, error) {
-	defer s.preparer.pause()()
-	parts, err := s.parts(id)
+	defer s.cacheBuilder.pause()()
+	parts, err := s.splitIntoRanges(id)
 	if err != nil {
 		return nil, err
 	}
 	// Parts without a batch in memory are read in parallel, by one goroutine per CPU.
 	var (
 		wait sync.WaitGroup
-		next = make(chan *part)
+		next = make(chan *trialRange)
 	)
 	for range min(runtime.GOMAXPROCS(0), len(parts)) {
 		wait.Go(func() {
-			scan := &scanner{store: s, sweep: id, summaries: summaries}
+			scan := &batchScanner{store: s, sweep: id, summaries: summaries}
 			for p := range next {
-				p.batches, p.err = scan.read(p)
+				p.batches, p.err = scan.readBatches(p)
 			}
 		})
 	}
-	if slices.ContainsFunc(parts, func(p part) bool { return p.cached == nil && !p.last }) {
+	if slices.ContainsFunc(parts, func(p trialRange) bool { return p.cachedBatch == nil && !p.isLast }) {
 		defer s.f.withReadAhead()()
 	}
 	for i := range parts {
@@ -72,22 +72,22 @@ func (s *stateStore) Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef
 	return all, nil
 }
 
-// part is a range of indices of a sweep, and the batches of its trials once they are known.
-type part struct {
-	number   uint32
-	from, to int64        // the range of indices, without to
-	last     bool         // the last part of the sweep: new rows may follow
-	cached   *cachedBatch // the part's batch in the file; nil if there is none
-	batches  []*columns.Batch
-	err      error
+// trialRange is a range of indices of a sweep, and the batches of its trials once they are known.
+type trialRange struct {
+	sweepNumber uint32
+	from, to    int64        // the range of indices, without to
+	isLast      bool         // the last part of the sweep: new rows may follow
+	cachedBatch *cachedBatch // the part's batch in the file; nil if there is none
+	batches     []*columns.Batch
+	err         error
 }
 
-// parts divides the range of a sweep's indices: into the batches in the file, and the gaps between them.
-func (s *stateStore) parts(id sweeps.SweepID) (parts []part, err error) {
+// splitIntoRanges divides the range of a sweep's indices: into the batches in the file, and the gaps between them.
+func (s *stateStore) splitIntoRanges(id sweeps.SweepID) (parts []trialRange, err error) {
 	var number uint32
 	var first, end, rows int64
 	err = s.f.view(func(tx *bbolt.Tx) error {
-		number = numberOf(tx.Bucket(sweepIDsBucket), id)
+		number = sweepNumberOf(tx.Bucket(sweepIDsBucket), id)
 		if number == 0 {
 			return nil
 		}
@@ -97,24 +97,24 @@ func (s *stateStore) parts(id sweeps.SweepID) (parts []part, err error) {
 			return err
 		}
 		rows = sw.Dispatched
-		first, end = rowRange(tx, number)
+		first, end = trialIndexBounds(tx, number)
 		return nil
 	})
 	if err != nil || end == 0 {
 		return nil, err
 	}
 	// Constraints may exclude most indices, so the stride is scaled to yield about as many rows as a batch has.
-	stride := int64(max(1, float64(end-first)/float64(max(rows, 1))) * float64(s.columns.rows))
+	stride := int64(max(1, float64(end-first)/float64(max(rows, 1))) * float64(s.columns.batchRows))
 	add := func(from, to int64) {
 		for ; from < to; from += stride {
 			until := min(from+stride, to)
-			parts = append(parts, part{number: number, from: from, to: until, last: until == end})
+			parts = append(parts, trialRange{sweepNumber: number, from: from, to: until, isLast: until == end})
 		}
 	}
 	at := first
-	for _, kept := range s.columns.of(number) {
+	for _, kept := range s.columns.batchesOfSweep(number) {
 		add(at, min(kept.from, end))
-		p := part{number: number, from: kept.from, to: kept.to, cached: &kept}
+		p := trialRange{sweepNumber: number, from: kept.from, to: kept.to, cachedBatch: &kept}
 		if kept.batch != nil {
 			p.batches = []*columns.Batch{kept.batch}
 		}
@@ -125,8 +125,8 @@ func (s *stateStore) parts(id sweeps.SweepID) (parts []part, err error) {
 	return parts, nil
 }
 
-// rowRange returns the range of a sweep's indices, without end. end is 0 if the sweep has no rows.
-func rowRange(tx *bbolt.Tx, number uint32) (first, end int64) {
+// trialIndexBounds returns the range of a sweep's indices, without end. end is 0 if the sweep has no rows.
+func trialIndexBounds(tx *bbolt.Tx, number uint32) (first, end int64) {
 	key := binary.BigEndian.AppendUint32(nil, number)
 	c := tx.Bucket(trialsBucket).Cursor()
 	k, _ := c.Seek(key)
@@ -143,65 +143,65 @@ func rowRange(tx *bbolt.Tx, number uint32) (first, end int64) {
 	return first, rowIndex(k) + 1
 }
 
-// scanner makes batches from records.
-type scanner struct {
-	store     *stateStore
-	sweep     sweeps.SweepID
-	summaries summariesOf
-	builder   columns.Builder
-	running   []running
-	encoded   []byte // memory that each batch reuses
-	summary   sweeps.Summary
-	last      int64  // the highest index in the batch
-	tx        uint64 // the transaction that its last rows were read in
-	run, code string // run ID of the previous row that has one, and the version of its code
-	gpu       string // the devices of that run
+// batchScanner makes batches from records.
+type batchScanner struct {
+	store         *stateStore
+	sweep         sweeps.SweepID
+	summaries     summariesFunc
+	builder       columns.Builder
+	runningTrials []runningTrial
+	buffer        []byte // memory that each batch reuses
+	summary       sweeps.Summary
+	lastIndex     int64  // the highest index in the batch
+	tx            uint64 // the transaction that its last rows were read in
+	run, code     string // run ID of the previous row that has one, and the version of its code
+	gpu           string // the devices of that run
 }
 
-// running is a trial of the batch whose metrics are not in its record yet.
-type running struct {
+// runningTrial is a trial of the batch whose metrics are not in its record yet.
+type runningTrial struct {
 	row int
 	ref sweeps.AttemptRef
 }
 
-// read returns the batches of a part. The slice is not nil, even if it is empty.
-func (s *scanner) read(p *part) ([]*columns.Batch, error) {
-	if p.cached != nil {
-		if b, err := s.store.columns.open(*p.cached); err == nil {
+// readBatches returns the batches of a part. The slice is not nil, even if it is empty.
+func (s *batchScanner) readBatches(p *trialRange) ([]*columns.Batch, error) {
+	if p.cachedBatch != nil {
+		if b, err := s.store.columns.openBatch(*p.cachedBatch); err == nil {
 			return []*columns.Batch{b}, nil
 		}
 	}
 	batches := []*columns.Batch{}
 	for from := p.from; from < p.to; {
-		began := s.store.columns.begin()
-		next, ended, err := s.fill(p.number, from, p.to)
+		began := s.store.columns.beginScan()
+		next, ended, err := s.fillBatch(p.sweepNumber, from, p.to)
 		if err == nil {
-			err = s.measure()
+			err = s.addRunningSummaries()
 		}
 		if err != nil {
-			s.store.columns.finish()
+			s.store.columns.endScan()
 			return nil, err
 		}
 		rows := s.builder.Rows()
-		decoded.Add(int64(rows))
+		decodedTrials.Add(int64(rows))
 		if rows == 0 {
-			s.store.columns.finish()
+			s.store.columns.endScan()
 			break
 		}
 		var b *columns.Batch
-		encoded := s.builder.AppendBatch(s.encoded[:0])
-		s.encoded = encoded
-		if p.last && next == p.to { // indices behind the last row may get rows later
-			next = s.last + 1
+		encoded := s.builder.AppendBatch(s.buffer[:0])
+		s.buffer = encoded
+		if p.isLast && next == p.to { // indices behind the last row may get rows later
+			next = s.lastIndex + 1
 		}
-		if ended && rows >= s.store.columns.rows/minBatchDivisor {
-			b, err = s.store.columns.save(cachedBatch{number: p.number, from: from, to: next}, encoded, began, s.tx)
+		if ended && rows >= s.store.columns.batchRows/minBatchDivisor {
+			b, err = s.store.columns.saveBatch(cachedBatch{sweepNumber: p.sweepNumber, from: from, to: next}, encoded, began, s.tx)
 		} else {
 			b, err = columns.OpenBytes(slices.Clone(encoded))
 		}
-		s.store.columns.finish()
+		s.store.columns.endScan()
 		if err != nil {
-			return nil, damaged(s.store.f.path, err)
+			return nil, newDamagedError(s.store.f.path, err)
 		}
 		batches = append(batches, b)
 		from = next
@@ -209,10 +209,10 @@ func (s *scanner) read(p *part) ([]*columns.Batch, error) {
 	return batches, nil
 }
 
-// fill adds rows to the builder. It returns where the next batch begins, and whether all trials in
+// fillBatch adds rows to the builder. It returns where the next batch begins, and whether all trials in
 // this one have ended.
-func (s *scanner) fill(number uint32, from, to int64) (next int64, ended bool, err error) {
-	ended, s.running = true, s.running[:0]
+func (s *batchScanner) fillBatch(number uint32, from, to int64) (next int64, allEnded bool, err error) {
+	allEnded, s.runningTrials = true, s.runningTrials[:0]
 	for more := true; more; {
 		err := s.store.f.view(func(tx *bbolt.Tx) error {
 			s.tx = uint64(tx.ID())
@@ -223,13 +223,13 @@ func (s *scanner) fill(number uint32, from, to int64) (next int64, ended bool, e
 					from, more = to, false
 					return nil
 				}
-				more = s.builder.Rows() < 2*s.store.columns.rows
+				more = s.builder.Rows() < 2*s.store.columns.batchRows
 				if !more || n == scanRows {
 					from = rowIndex(k)
 					return nil
 				}
-				if err := s.row(tx, number, rowIndex(k), v, &ended); err != nil {
-					return damaged(s.store.f.path, fmt.Sprintf("trial %s: %v", sweeps.TrialKey{Sweep: s.sweep, Index: rowIndex(k)}, err))
+				if err := s.addTrialRecord(tx, number, rowIndex(k), v, &allEnded); err != nil {
+					return newDamagedError(s.store.f.path, fmt.Sprintf("trial %s: %v", sweeps.TrialKey{Sweep: s.sweep, Index: rowIndex(k)}, err))
 				}
 				n++
 			}
@@ -238,12 +238,12 @@ func (s *scanner) fill(number uint32, from, to int64) (next int64, ended bool, e
 			return 0, false, err
 		}
 	}
-	return from, ended, nil
+	return from, allEnded, nil
 }
 
-// measure gives the running trials the summaries of their points so far.
-func (s *scanner) measure() error {
-	for _, r := range s.running {
+// addRunningSummaries gives the running trials the summaries of their points so far.
+func (s *batchScanner) addRunningSummaries() error {
+	for _, r := range s.runningTrials {
 		m, err := s.summaries(r.ref)
 		if err != nil {
 			return err
@@ -255,51 +255,51 @@ func (s *scanner) measure() error {
 	return nil
 }
 
-// row adds a record to the builder, as appendTrial encoded it. The result equals that of
+// addTrialRecord adds a record to the builder, as appendTrial encoded it. The result equals that of
 // columns.Builder.Add for the trial that decodeTrial returns.
-func (s *scanner) row(tx *bbolt.Tx, number uint32, index int64, record []byte, ended *bool) error {
+func (s *batchScanner) addTrialRecord(tx *bbolt.Tx, number uint32, index int64, record []byte, allEnded *bool) error {
 	version, c := cursor(record).uvarint()
 	if version < 1 || version > trialVersion {
 		return fmt.Errorf("%w: version %d of a trial", errCorrupt, version)
 	}
 	b := &s.builder
-	id, c := c.block()
-	state, c := c.block()
-	params, c := c.block()
+	id, c := c.sizedBytes()
+	state, c := c.sizedBytes()
+	params, c := c.sizedBytes()
 	b.Row(index, id)
-	s.last = index
+	s.lastIndex = index
 	if err := b.ParamsJSON(params); err != nil {
 		return err
 	}
 	attempt, c := c.varint()
 	returned, c := c.varint()
-	c = c.skip(3)   // Charged, Losses, Alone
-	_, c = c.time() // NotBefore
-	worker, c := c.block()
-	name, c := c.block()
+	c = c.skipVarints(3) // Charged, Losses, Alone
+	_, c = c.time()      // NotBefore
+	worker, c := c.sizedBytes()
+	name, c := c.sizedBytes()
 	if len(name) > 0 {
 		worker = name
 	}
 	_, c = c.time() // Assigned
 	started, c := c.time()
 	end, c := c.time()
-	class, c := c.block()
+	class, c := c.sizedBytes()
 	_, c = c.varint() // ExitCode
-	message, c := c.block()
+	message, c := c.sizedBytes()
 	if string(class) == string(sweeps.ClassStopped) {
 		message = nil
 	}
 	if !sweeps.TrialState(state).Terminal() {
-		*ended = false
+		*allEnded = false
 	}
-	runs := string(state) == string(sweeps.TrialRunning)
+	isRunning := string(state) == string(sweeps.TrialRunning)
 	latest := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: s.sweep, Index: index}, Attempt: int(attempt)}
 	count, c := c.uvarint()
 	for ; count > 0 && c != nil; count-- {
 		var metric []byte
-		metric, c = c.block()
+		metric, c = c.sizedBytes()
 		c = c.summary(&s.summary)
-		if !runs { // a running trial's record has the summaries of an earlier attempt
+		if !isRunning { // a running trial's record has the summaries of an earlier attempt
 			b.Metric(metric, &s.summary)
 		}
 	}
@@ -310,7 +310,7 @@ func (s *scanner) row(tx *bbolt.Tx, number uint32, index int64, record []byte, e
 	checkpoints := 0
 	if version >= 2 {
 		d.bool() // Continued
-		checkpoints = d.count()
+		checkpoints = d.elementCount()
 		for range checkpoints {
 			skipCheckpoint(d)
 		}
@@ -320,22 +320,22 @@ func (s *scanner) row(tx *bbolt.Tx, number uint32, index int64, record []byte, e
 		latest.Sweep = sweeps.SweepID(d.string())
 		latest.Index = d.varint()
 		latest.Attempt = int(d.varint())
-		reused = strconv.AppendInt(append(append(reused, d.block()...), '/'), latest.Index, 10)
+		reused = strconv.AppendInt(append(append(reused, d.sizedBytes()...), '/'), latest.Index, 10)
 		reused = strconv.AppendInt(append(reused, '#'), int64(latest.Attempt), 10)
 	}
-	if runs {
-		s.running = append(s.running, running{b.Rows() - 1, latest})
+	if isRunning {
+		s.runningTrials = append(s.runningTrials, runningTrial{b.Rows() - 1, latest})
 	}
-	ran := false
+	hasRun := false
 	var why []byte
 	if version >= 4 {
-		d.bool()  // Silent
-		d.block() // Outcome.Hint
-		why = d.block()
+		d.bool()       // Silent
+		d.sizedBytes() // Outcome.Hint
+		why = d.sizedBytes()
 		d.varint() // Preemptions
-		run := d.block()
-		ran = len(run) > 0
-		if ran && string(run) != s.run {
+		run := d.sizedBytes()
+		hasRun = len(run) > 0
+		if hasRun && string(run) != s.run {
 			known, err := s.store.readRun(tx, number, string(run))
 			if err != nil {
 				return err
@@ -346,8 +346,8 @@ func (s *scanner) row(tx *bbolt.Tx, number uint32, index int64, record []byte, e
 		}
 	}
 	if version >= 5 {
-		for range d.count() {
-			skipPast(d)
+		for range d.elementCount() {
+			skipPastAttempt(d)
 		}
 		if version == 5 || d.bool() {
 			d.varint() // Lineage.First
@@ -358,12 +358,12 @@ func (s *scanner) row(tx *bbolt.Tx, number uint32, index int64, record []byte, e
 	}
 	if version >= 9 {
 		skipToOrigin(d, checkpoints)
-		b.Origin(sweeps.OriginKind(d.block()))
+		b.Origin(sweeps.OriginKind(d.sizedBytes()))
 	} else {
-		b.Origin(originIn(string(why)).Kind)
+		b.Origin(parseLegacyOrigin(string(why)).Kind)
 	}
 	code := ""
-	if ran {
+	if hasRun {
 		code = s.code
 		b.GPU(s.gpu)
 	}
@@ -373,11 +373,11 @@ func (s *scanner) row(tx *bbolt.Tx, number uint32, index int64, record []byte, e
 
 // skipToOrigin skips the fields between the lineage and the origin.
 func skipToOrigin(d *decoder, checkpoints int) {
-	for range d.count() { // Machines
-		d.block()  // Worker
-		d.block()  // Name
-		d.varint() // Port
-		d.time()   // Ended
+	for range d.elementCount() { // Machines
+		d.sizedBytes() // Worker
+		d.sizedBytes() // Name
+		d.varint()     // Port
+		d.time()       // Ended
 		skipOutcome(d)
 	}
 	d.varint() // Trained
@@ -385,37 +385,37 @@ func skipToOrigin(d *decoder, checkpoints int) {
 		d.bool() // Tentative
 		d.bool() // Failed
 	}
-	d.block() // Suggested
+	d.sizedBytes() // Suggested
 	for range checkpoints {
 		d.byte() // flags
 	}
-	d.varint() // FreshAfter
-	d.bool()   // Pruning.Audit
-	d.block()  // Pruning.Stop
-	d.varint() // Pruning.Values
+	d.varint()     // FreshAfter
+	d.bool()       // Pruning.Audit
+	d.sizedBytes() // Pruning.Stop
+	d.varint()     // Pruning.Values
 }
 
-func skipPast(d *decoder) {
-	d.varint() // Attempt
-	d.block()  // WorkerName
-	d.time()   // Started
-	d.time()   // Ended
+func skipPastAttempt(d *decoder) {
+	d.varint()     // Attempt
+	d.sizedBytes() // WorkerName
+	d.time()       // Started
+	d.time()       // Ended
 	skipOutcome(d)
-	d.block() // Run
+	d.sizedBytes() // Run
 }
 
 func skipOutcome(d *decoder) {
-	d.block()  // Class
-	d.varint() // ExitCode
-	d.block()  // Message
-	d.block()  // Hint
+	d.sizedBytes() // Class
+	d.varint()     // ExitCode
+	d.sizedBytes() // Message
+	d.sizedBytes() // Hint
 }
 
 func skipCheckpoint(d *decoder) {
-	d.varint() // Attempt
-	d.varint() // Step
-	d.block()  // Digest
-	d.varint() // Size
-	d.float()  // Value
-	d.time()   // Saved
+	d.varint()     // Attempt
+	d.varint()     // Step
+	d.sizedBytes() // Digest
+	d.varint()     // Size
+	d.float()      // Value
+	d.time()       // Saved
 }

@@ -47,7 +47,7 @@ func finishedTrials(from, to int64, state sweeps.TrialState) (c dispatch.Changes
 // The file of columns holds over restarts, and only for the records that it was made of.
 func TestColumnsFile(t *testing.T) {
 	dir := t.TempDir()
-	kept := func(s *Stores) int { return len(s.columns.of(1)) }
+	kept := func(s *Stores) int { return len(s.columns.batchesOfSweep(1)) }
 	open := func(opts Options) *Stores {
 		t.Helper()
 		opts.batchRows = 10
@@ -91,9 +91,9 @@ func TestColumnsFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows, err := encodeRows(finishedTrials(3, 4, sweeps.TrialFailed).Trials)
+	rows, err := encodeTrials(finishedTrials(3, 4, sweeps.TrialFailed).Trials)
 	err = errors.Join(err, f.update(func(tx *bbolt.Tx) error {
-		_, err := putRows(tx, rows)
+		_, err := putTrials(tx, rows)
 		return err
 	}), f.close())
 	if err != nil {
@@ -175,7 +175,7 @@ func TestColumnsAfterCrash(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		believed += len(after.columns.of(1))
+		believed += len(after.columns.batchesOfSweep(1))
 		want := map[int64]string{}
 		err = after.State.Trials("s", 0, func(tr *sweeps.Trial) bool { want[tr.Index] = string(tr.State); return true })
 		if got := stateByIndex(t, after); err != nil || !maps.Equal(got, want) {
@@ -221,12 +221,12 @@ func TestColumnsAreMadeBesideCommits(t *testing.T) {
 	if err := s.State.Commit(c); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(time.Minute); len(s.columns.of(1)) < 3; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); len(s.columns.batchesOfSweep(1)) < 3; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d batches were made, want 3", len(s.columns.of(1)))
+			t.Fatalf("%d batches were made, want 3", len(s.columns.batchesOfSweep(1)))
 		}
 	}
-	if i := s.columns.find(rowID{1, 12}); i >= 0 {
+	if i := s.columns.findBatch(rowID{1, 12}); i >= 0 {
 		t.Error("a batch has a trial that runs")
 	}
 }
@@ -234,21 +234,21 @@ func TestColumnsAreMadeBesideCommits(t *testing.T) {
 // What a question read is not read again by who was about to.
 func TestColumnsAreMadeOnce(t *testing.T) {
 	s := openHome(t, t.TempDir(), Options{NoSync: true, batchRows: 10})
-	s.preparer.stop()
+	s.cacheBuilder.stop()
 	c := finishedTrials(0, 45, sweeps.TrialFinished)
 	c.Sweeps = []*sweeps.Sweep{{ID: "s", Name: "s", Dispatched: 45}}
 	if err := s.State.Commit(c); err != nil {
 		t.Fatal(err)
 	}
 	state := s.State.(*stateStore)
-	parts, err := state.parts("s")
+	parts, err := state.splitIntoRanges("s")
 	if err != nil || len(parts) < 4 {
 		t.Fatalf("%d parts, error %v", len(parts), err)
 	}
 	statesOf(t, s)
 	end := s.columns.end
 	for i := range parts {
-		(&scanner{store: state, sweep: "s", summaries: s.Metrics.Summaries}).prepare(&parts[i])
+		(&batchScanner{store: state, sweep: "s", summaries: s.Metrics.Summaries}).cacheIfEnded(&parts[i])
 	}
 	if s.columns.end != end {
 		t.Errorf("the file grew from %d to %d bytes", end, s.columns.end)

@@ -20,18 +20,18 @@ func (s *stateStore) Commit(c dispatch.Changes) error {
 	if c.Empty() {
 		return nil
 	}
-	rows, err := encodeRows(c.Trials)
+	rows, err := encodeTrials(c.Trials)
 	if err != nil {
 		return err
 	}
 	defer func() {
 		if s.columns.markCommitted() {
-			s.preparer.wake()
+			s.cacheBuilder.wake()
 		}
 	}()
 	return s.update(func(tx *bbolt.Tx) error {
 		for _, id := range c.Returned {
-			if err := returnSweep(tx, id); err != nil {
+			if err := undoSweepRemoval(tx, id); err != nil {
 				return fmt.Errorf("restore sweep %s: %w", id, err)
 			}
 		}
@@ -40,18 +40,18 @@ func (s *stateStore) Commit(c dispatch.Changes) error {
 				return fmt.Errorf("sweep %s: %w", sw.ID, err)
 			}
 		}
-		changed, err := putRows(tx, rows)
+		changed, err := putTrials(tx, rows)
 		if err != nil {
 			return err
 		}
-		if err := s.remeasure(tx, c.Remeasured, &changed); err != nil {
+		if err := s.replaceTrialMetrics(tx, c.Remeasured, &changed); err != nil {
 			return err
 		}
-		s.columns.change(tx, changed)
+		s.columns.recordChangedRows(tx, changed)
 		if err := putCordoned(tx, c.Cordoned); err != nil {
 			return err
 		}
-		if err := addPeople(tx, c.Used); err != nil {
+		if err := addUserUsage(tx, c.Used); err != nil {
 			return err
 		}
 		if err := putAuditEntries(tx, c.Audit); err != nil {
@@ -76,7 +76,7 @@ func (s *stateStore) update(fn func(*bbolt.Tx) error) error {
 		if err := fn(tx); err != nil {
 			return err
 		}
-		return s.columns.sign(tx)
+		return s.columns.stampTransaction(tx)
 	})
 }
 
@@ -84,10 +84,10 @@ func (s *stateStore) update(fn func(*bbolt.Tx) error) error {
 func putSweep(tx *bbolt.Tx, sw *sweeps.Sweep) error {
 	ids, names := tx.Bucket(sweepIDsBucket), tx.Bucket(sweepNamesBucket)
 	records, sources := tx.Bucket(sweepsBucket), tx.Bucket(sourcesBucket)
-	number := numberOf(ids, sw.ID)
+	number := sweepNumberOf(ids, sw.ID)
 	if number == 0 {
 		var err error
-		if number, err = assignNumber(ids, sw.ID); err != nil {
+		if number, err = assignSweepNumber(ids, sw.ID); err != nil {
 			return err
 		}
 	}
@@ -103,7 +103,7 @@ func putSweep(tx *bbolt.Tx, sw *sweeps.Sweep) error {
 		return err
 	}
 	for i, v := range sw.Versions {
-		if err := put(versionKeyOf(key, i), v.Source); err != nil {
+		if err := put(sourceVersionKey(key, i), v.Source); err != nil {
 			return err
 		}
 	}
@@ -132,8 +132,8 @@ func putSweep(tx *bbolt.Tx, sw *sweeps.Sweep) error {
 	return records.Put(key, record)
 }
 
-// versionKeyOf is the key of an earlier version of a sweep's file.
-func versionKeyOf(number []byte, version int) []byte {
+// sourceVersionKey is the key of an earlier version of a sweep's file.
+func sourceVersionKey(number []byte, version int) []byte {
 	return binary.BigEndian.AppendUint32(bytes.Clone(number), uint32(version))
 }
 
@@ -141,43 +141,43 @@ func versionKeyOf(number []byte, version int) []byte {
 // tests.
 func nameKey(name string) []byte { return append([]byte{'='}, name...) }
 
-// row is a trial's record on its way into the file.
-type row struct {
-	key    sweeps.TrialKey
-	record []byte
-	live   bool
-	kept   bool                 // it has checkpoints
-	origin sweeps.SweepID       // the sweep whose result it reuses; empty for none
-	runs   []*sweeps.Provenance // what its attempts ran
+// encodedTrial is a trial's record on its way into the file.
+type encodedTrial struct {
+	key            sweeps.TrialKey
+	record         []byte
+	live           bool
+	hasCheckpoints bool                 // it has checkpoints
+	reusedFrom     sweeps.SweepID       // the sweep whose result it reuses; empty for none
+	runs           []*sweeps.Provenance // what its attempts ran
 }
 
-// encodeRows encodes trials and sorts them by key, which saves seeking in the file. If a trial has
+// encodeTrials encodes trials and sorts them by key, which saves seeking in the file. If a trial has
 // several records, the last one counts.
-func encodeRows(trials []*sweeps.Trial) ([]row, error) {
-	rows := make([]row, len(trials))
+func encodeTrials(trials []*sweeps.Trial) ([]encodedTrial, error) {
+	rows := make([]encodedTrial, len(trials))
 	buf := make([]byte, 0, 256*len(trials))
 	for i, t := range trials {
 		if t.Index < 0 {
 			return nil, fmt.Errorf("%w: trial %s has a negative index", sweeps.ErrInvalid, t.TrialKey)
 		}
 		var runs []*sweeps.Provenance
-		_ = runsOf(t, func(r **sweeps.Provenance) error { runs = append(runs, *r); return nil }) // this function returns no errors
+		_ = forEachRun(t, func(r **sweeps.Provenance) error { runs = append(runs, *r); return nil }) // this function returns no errors
 		begin := len(buf)
 		buf = appendTrial(buf, t)
-		rows[i] = row{
+		rows[i] = encodedTrial{
 			key: t.TrialKey, record: buf[begin:len(buf):len(buf)],
-			live: !t.State.Terminal(), kept: len(t.Checkpoints) > 0, origin: t.ReusedFrom.Sweep, runs: runs,
+			live: !t.State.Terminal(), hasCheckpoints: len(t.Checkpoints) > 0, reusedFrom: t.ReusedFrom.Sweep, runs: runs,
 		}
 	}
-	slices.SortStableFunc(rows, func(a, b row) int {
+	slices.SortStableFunc(rows, func(a, b encodedTrial) int {
 		return cmp.Or(cmp.Compare(a.key.Sweep, b.key.Sweep), cmp.Compare(a.key.Index, b.key.Index))
 	})
 	return rows, nil
 }
 
-// putRows writes the rows and their entries in the indices. It returns the rows that were not live
+// putTrials writes the rows and their entries in the indices. It returns the rows that were not live
 // before: batches of columns may have their old content.
-func putRows(tx *bbolt.Tx, rows []row) (changed []rowID, err error) {
+func putTrials(tx *bbolt.Tx, rows []encodedTrial) (changed []rowID, err error) {
 	ids := tx.Bucket(sweepIDsBucket)
 	trials := tx.Bucket(trialsBucket)
 	live := tx.Bucket(liveBucket)
@@ -190,13 +190,13 @@ func putRows(tx *bbolt.Tx, rows []row) (changed []rowID, err error) {
 	newIDs := map[rowID][]byte{}
 	for _, r := range rows {
 		if number == 0 || r.key.Sweep != sweep {
-			sweep, number = r.key.Sweep, numberOf(ids, r.key.Sweep)
+			sweep, number = r.key.Sweep, sweepNumberOf(ids, r.key.Sweep)
 			if number == 0 {
 				return nil, fmt.Errorf("%w: trial %s: its sweep has no record", sweeps.ErrNotFound, r.key)
 			}
 		}
 		key := rowKey(number, r.key.Index)
-		id, _, err := trialHead(r.record)
+		id, _, err := decodeIDAndState(r.record)
 		if err != nil {
 			return nil, err
 		}
@@ -204,7 +204,7 @@ func putRows(tx *bbolt.Tx, rows []row) (changed []rowID, err error) {
 		wasLive := false
 		if old := trials.Get(key); old != nil {
 			var state []byte
-			if oldID, state, err = trialHead(old); err != nil {
+			if oldID, state, err = decodeIDAndState(old); err != nil {
 				return nil, fmt.Errorf("trial %s: %w", r.key, err)
 			}
 			wasLive = !sweeps.TrialState(state).Terminal()
@@ -232,8 +232,8 @@ func putRows(tx *bbolt.Tx, rows []row) (changed []rowID, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if has := checkpointed.Get(key) != nil; has != r.kept {
-			if err := flag(checkpointed, key, r.kept); err != nil {
+		if has := checkpointed.Get(key) != nil; has != r.hasCheckpoints {
+			if err := setMembership(checkpointed, key, r.hasCheckpoints); err != nil {
 				return nil, err
 			}
 		}
@@ -245,8 +245,8 @@ func putRows(tx *bbolt.Tx, rows []row) (changed []rowID, err error) {
 				return nil, err
 			}
 		}
-		if r.origin != "" {
-			if err := noteReuse(tx, numberOf(ids, r.origin), number); err != nil {
+		if r.reusedFrom != "" {
+			if err := recordReuse(tx, sweepNumberOf(ids, r.reusedFrom), number); err != nil {
 				return nil, err
 			}
 		}
@@ -260,11 +260,11 @@ func putRows(tx *bbolt.Tx, rows []row) (changed []rowID, err error) {
 	return changed, nil
 }
 
-// remeasure replaces metrics in the records of trials.
-func (s *stateStore) remeasure(tx *bbolt.Tx, list []dispatch.Remeasured, changed *[]rowID) error {
+// replaceTrialMetrics replaces metrics in the records of trials.
+func (s *stateStore) replaceTrialMetrics(tx *bbolt.Tx, list []dispatch.Remeasured, changed *[]rowID) error {
 	trials := tx.Bucket(trialsBucket)
 	for _, m := range list {
-		number := numberOf(tx.Bucket(sweepIDsBucket), m.Ref.Sweep)
+		number := sweepNumberOf(tx.Bucket(sweepIDsBucket), m.Ref.Sweep)
 		key := rowKey(number, m.Ref.Index)
 		record := trials.Get(key)
 		if record == nil {
@@ -272,7 +272,7 @@ func (s *stateStore) remeasure(tx *bbolt.Tx, list []dispatch.Remeasured, changed
 		}
 		t, err := decodeTrial(m.Ref.TrialKey, record)
 		if err != nil {
-			return damaged(s.f.path, fmt.Sprintf("trial %s: %v", m.Ref.TrialKey, err))
+			return newDamagedError(s.f.path, fmt.Sprintf("trial %s: %v", m.Ref.TrialKey, err))
 		}
 		if m.Apply(t) {
 			*changed = append(*changed, rowID{number, m.Ref.Index})
@@ -280,7 +280,7 @@ func (s *stateStore) remeasure(tx *bbolt.Tx, list []dispatch.Remeasured, changed
 				return err
 			}
 			if len(m.Checkpoints) > 0 {
-				if err := flag(tx.Bucket(checkpointedBucket), key, true); err != nil {
+				if err := setMembership(tx.Bucket(checkpointedBucket), key, true); err != nil {
 					return err
 				}
 			}
@@ -289,17 +289,17 @@ func (s *stateStore) remeasure(tx *bbolt.Tx, list []dispatch.Remeasured, changed
 	return nil
 }
 
-// flag puts a key into a set, or takes it out.
-func flag(set *bbolt.Bucket, key []byte, in bool) error {
-	if in {
+// setMembership puts a key into a set, or takes it out.
+func setMembership(set *bbolt.Bucket, key []byte, isMember bool) error {
+	if isMember {
 		return set.Put(key, []byte{})
 	}
 	return set.Delete(key)
 }
 
-// noteReuse notes that a sweep reuses a result of another, whose number is origin. A removed sweep
+// recordReuse notes that a sweep reuses a result of another, whose number is origin. A removed sweep
 // has no number, and nothing is noted.
-func noteReuse(tx *bbolt.Tx, origin, number uint32) error {
+func recordReuse(tx *bbolt.Tx, origin, number uint32) error {
 	if origin == 0 {
 		return nil
 	}

@@ -30,8 +30,8 @@ type Compaction struct {
 	Before, After int64  // bytes
 }
 
-// compactTx is how many bytes are copied in a transaction.
-const compactTx = 16 << 20
+// compactTxBytes is how many bytes are copied in a transaction.
+const compactTxBytes = 16 << 20
 
 // Compact rewrites the files of a home without their free space. The home must not be in
 // use: the errors are those of [Open]. The disk needs room for a copy of the larger file. If
@@ -52,18 +52,18 @@ func Compact(dir string) (done []Compaction, err error) {
 	return done, nil
 }
 
-// reclaim compacts the file if that is worthwhile. It returns the open file that has the name afterwards.
-func (f *file) reclaim(dir string, l layout, opts Options) (*file, error) {
-	size, free, err := f.space()
+// compactIfMostlyFree compacts the file if that is worthwhile. It returns the open file that has the name afterwards.
+func (f *boltFile) compactIfMostlyFree(dir string, l layout, opts Options) (*boltFile, error) {
+	size, free, err := f.sizeAndFreeBytes()
 	if err != nil {
 		return nil, errors.Join(err, f.close())
 	}
-	if free < worthwhile || free < size/2 {
+	if free < minReclaimBytes || free < size/2 {
 		return f, nil
 	}
-	if room, _, known := fileio.Space(dir); known && room-spare < size-free {
+	if room, _, known := fileio.Space(dir); known && room-spareDiskBytes < size-free {
 		opts.Reclaim(Compaction{File: l.name}, fmt.Errorf("%w: %s of %s are free, but it is not compacted: a copy would leave less than %s free on that disk",
-			sweeps.ErrStorage, bytesize.Format(free), f.path, bytesize.Format(spare)))
+			sweeps.ErrStorage, bytesize.Format(free), f.path, bytesize.Format(spareDiskBytes)))
 		return f, nil
 	}
 	opts.Reclaim(f.compact())
@@ -74,15 +74,15 @@ func (f *file) reclaim(dir string, l layout, opts Options) (*file, error) {
 }
 
 const (
-	// worthwhile is how many bytes must be free in a file before it is compacted without a
+	// minReclaimBytes is how many bytes must be free in a file before it is compacted without a
 	// request. spare is how many must stay free on the disk beside the copy.
-	worthwhile = 64 << 20
-	spare      = 64 << 20
+	minReclaimBytes = 64 << 20
+	spareDiskBytes  = 64 << 20
 )
 
-// space returns the size of the file up to its last page in use, and how much of that is
+// sizeAndFreeBytes returns the size of the file up to its last page in use, and how much of that is
 // free. bbolt counts free pages when it opens a file for writing.
-func (f *file) space() (size, free int64, err error) {
+func (f *boltFile) sizeAndFreeBytes() (size, free int64, err error) {
 	err = f.view(func(tx *bbolt.Tx) error {
 		size = tx.Size()
 		return nil
@@ -90,33 +90,33 @@ func (f *file) space() (size, free int64, err error) {
 	return size, int64(f.db.Stats().FreePageN) * int64(f.db.Info().PageSize), err
 }
 
-// copyOf is where the compacted copy of a file is written.
-func copyOf(path string) string { return path + ".compact" }
+// compactCopyPath is where the compacted copy of a file is written.
+func compactCopyPath(path string) string { return path + ".compact" }
 
-// removeCopy removes what a killed compaction left behind. The caller has the file's lock.
-func removeCopy(path string) error {
-	if err := os.Remove(copyOf(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return storageError("remove", copyOf(path), err)
+// removeCompactCopy removes what a killed compaction left behind. The caller has the file's lock.
+func removeCompactCopy(path string) error {
+	if err := os.Remove(compactCopyPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return storageError("remove", compactCopyPath(path), err)
 	}
 	return nil
 }
 
 // compact replaces the file by a compacted copy. f is still the old file, and must only be
 // closed afterwards, even after an error.
-func (f *file) compact() (c Compaction, err error) {
+func (f *boltFile) compact() (c Compaction, err error) {
 	c.File = filepath.Base(f.path)
 	if c.Before, err = fileSize(f.path); err != nil {
 		return c, err
 	}
 	defer func() {
 		if err != nil {
-			_ = os.Remove(copyOf(f.path)) // the first error tells more
+			_ = os.Remove(compactCopyPath(f.path)) // the first error tells more
 		}
 	}()
-	if err := f.copyTo(copyOf(f.path)); err != nil {
+	if err := f.writeCompactCopy(compactCopyPath(f.path)); err != nil {
 		return c, err
 	}
-	if c.After, err = fileSize(copyOf(f.path)); err != nil {
+	if c.After, err = fileSize(compactCopyPath(f.path)); err != nil {
 		return c, err
 	}
 	if runtime.GOOS == "windows" { // it cannot replace an open file, so the rename fails if another process opens it first
@@ -124,24 +124,24 @@ func (f *file) compact() (c Compaction, err error) {
 			return c, err
 		}
 	}
-	if err := fileio.Rename(copyOf(f.path), f.path); err != nil {
+	if err := fileio.Rename(compactCopyPath(f.path), f.path); err != nil {
 		return c, storageError("replace", f.path, err)
 	}
 	return c, nil
 }
 
-// copyTo writes a copy of the file, checks it, and syncs it.
-func (f *file) copyTo(path string) (err error) {
+// writeCompactCopy writes a copy of the file, checks it, and syncs it.
+func (f *boltFile) writeCompactCopy(path string) (err error) {
 	to, err := openBolt(path, Options{NoSync: true, LockTimeout: defaultLockTimeout})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, to.close()) }()
-	defer f.rescue("copy", &err)
-	if err := bbolt.Compact(to.db, f.db, compactTx); err != nil {
+	defer f.recoverAndWrapError("copy", &err)
+	if err := bbolt.Compact(to.db, f.db, compactTxBytes); err != nil {
 		return storageError("compact into", path, err)
 	}
-	if err := to.check(); err != nil {
+	if err := to.checkConsistency(); err != nil {
 		return err
 	}
 	if err := to.db.Sync(); err != nil {

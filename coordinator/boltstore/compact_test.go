@@ -74,7 +74,7 @@ func TestReclaim(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(copyOf(path), whole[:len(whole)/3], 0o600); err != nil {
+	if err := os.WriteFile(compactCopyPath(path), whole[:len(whole)/3], 0o600); err != nil {
 		t.Fatal(err)
 	}
 	done, errs := reclaimed(t, dir)

@@ -45,7 +45,7 @@
 //
 // Removing a sweep is one small commit that deletes its record and makes its rows unreachable. Their space is freed in small
 // steps between other commits. If a crash interrupts this, the next coordinator finishes it. Restoring a sweep from a backup
-// works in the opposite order: first the rows, then one small commit for the record (saved.go).
+// works in the opposite order: first the rows, then one small commit for the record (archivedsweep.go).
 //
 // bbolt keeps freed space inside the file. At startup, the coordinator therefore rewrites a file if half of it, and at least 64
 // MiB, is free (compact.go).

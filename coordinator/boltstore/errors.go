@@ -15,17 +15,17 @@ import (
 
 // storageError says that doing something to the file or directory at path failed,
 // and what the user can do about it.
-func storageError(doing, path string, err error) error {
+func storageError(action, path string, err error) error {
 	// The system's errors repeat the path, so it is removed from them.
 	var pathErr *fs.PathError
 	if errors.As(err, &pathErr) {
 		err = pathErr.Err
 	}
-	return fmt.Errorf("%w: %s %s: %w%s", sweeps.ErrStorage, doing, path, err, hint(err))
+	return fmt.Errorf("%w: %s %s: %w%s", sweeps.ErrStorage, action, path, err, storageHint(err))
 }
 
-// hint returns the end of the message for an error of the system or of bbolt, or "" if there is nothing to add.
-func hint(err error) string {
+// storageHint returns the end of the message for an error of the system or of bbolt, or "" if there is nothing to add.
+func storageHint(err error) string {
 	switch {
 	case errors.Is(err, syscall.ENOSPC):
 		return "; hint: free some space on that disk, or choose a home directory on another disk with --home DIR"
@@ -49,30 +49,30 @@ func hint(err error) string {
 	return ""
 }
 
-// damaged says that a file holds what swath never writes.
-func damaged(path string, what any) error { return &damagedError{path, what} }
+// newDamagedError says that a file holds what swath never writes.
+func newDamagedError(path string, cause any) error { return &damagedError{path, cause} }
 
 type damagedError struct {
-	path string
-	what any
+	path  string
+	cause any
 }
 
 func (e *damagedError) Error() string {
-	return fmt.Sprintf("%v: %s is damaged (%v); hint: restore it from a backup, or move it away to start with an empty one", sweeps.ErrStorage, e.path, e.what)
+	return fmt.Sprintf("%v: %s is damaged (%v); hint: restore it from a backup, or move it away to start with an empty one", sweeps.ErrStorage, e.path, e.cause)
 }
 
 // Unwrap returns the class of the error.
 func (e *damagedError) Unwrap() error { return sweeps.ErrStorage }
 
-// isDomain reports whether err is about the request, not about the disk.
-func isDomain(err error) bool {
+// isDomainError reports whether err is about the request, not about the disk.
+func isDomainError(err error) bool {
 	return errors.Is(err, sweeps.ErrNotFound) || errors.Is(err, sweeps.ErrInvalid) ||
 		errors.Is(err, sweeps.ErrConflict) || errors.Is(err, sweeps.ErrStorage)
 }
 
 // lastWrite remembers in memory whether the last write to a store failed. Each store has its own, because a full quota stops a log from
 // growing while a database still reuses its pages.
-type lastWrite struct{ failed atomic.Pointer[failedWrite] }
+type lastWrite struct{ failure atomic.Pointer[failedWrite] }
 
 type failedWrite struct {
 	err error
@@ -82,20 +82,20 @@ type failedWrite struct {
 // failureExpiry ends the report of a write that nobody repeats, such as the upload of a canceled trial.
 const failureExpiry = 5 * time.Minute
 
-// note records the result of a write. An error about the request says nothing about the disk.
-func (l *lastWrite) note(err *error) {
+// recordResult records the result of a write. An error about the request says nothing about the disk.
+func (l *lastWrite) recordResult(err *error) {
 	switch {
 	case *err == nil:
-		l.failed.Store(nil)
+		l.failure.Store(nil)
 	case errors.Is(*err, sweeps.ErrStorage) && !errors.Is(*err, errUnchanged):
-		l.failed.Store(&failedWrite{*err, time.Now()})
+		l.failure.Store(&failedWrite{*err, time.Now()})
 	}
 }
 
 // WriteError returns the error of a store whose last write failed, or nil if there is none.
 func (s *Stores) WriteError() error {
 	for _, l := range s.writes {
-		if f := l.failed.Load(); f != nil && time.Since(f.at) < failureExpiry {
+		if f := l.failure.Load(); f != nil && time.Since(f.at) < failureExpiry {
 			return f.err
 		}
 	}

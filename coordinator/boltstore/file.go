@@ -17,27 +17,27 @@ import (
 	"swath/internal/fileio"
 )
 
-// file is one of the home's bbolt files, open.
-type file struct {
-	readers  atomic.Int64 // calls of view; bbolt counts a transaction only after it has begun
-	db       *bbolt.DB
-	path     string
-	resident *residency       // nil while the file is being opened
-	lease    *fileio.DirLease // likewise
-	last     lastWrite
+// boltFile is one of the home's bbolt files, open.
+type boltFile struct {
+	readers         atomic.Int64 // calls of view; bbolt counts a transaction only after it has begun
+	db              *bbolt.DB
+	path            string
+	residentLimiter *residentLimiter // nil while the file is being opened
+	lease           *fileio.DirLease // likewise
+	lastWrite       lastWrite
 }
 
 // openFile opens the file of a layout and upgrades its schema. A missing file is
 // created. Neither happens in a read-only home.
-func openFile(dir string, l layout, opts Options) (*file, error) {
+func openFile(dir string, l layout, opts Options) (*boltFile, error) {
 	path := filepath.Join(dir, l.name)
 	_, err := os.Stat(path)
 	switch {
 	case err == nil:
 	case errors.Is(err, fs.ErrNotExist) && opts.ReadOnly:
-		return nil, nothingStored(dir)
+		return nil, emptyHomeError(dir)
 	case errors.Is(err, fs.ErrNotExist):
-		if err := create(path, l, opts); err != nil {
+		if err := createBoltFile(path, l, opts); err != nil {
 			return nil, err
 		}
 	default:
@@ -50,7 +50,7 @@ func openFile(dir string, l layout, opts Options) (*file, error) {
 	}
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
-		return nil, inUse(dir, errors.New("another swath"))
+		return nil, homeInUseError(dir, errors.New("another swath"))
 	case err != nil:
 		return nil, err
 	}
@@ -58,40 +58,40 @@ func openFile(dir string, l layout, opts Options) (*file, error) {
 		return nil, errors.Join(err, f.close())
 	}
 	if !opts.ReadOnly {
-		if err := removeCopy(path); err != nil {
+		if err := removeCompactCopy(path); err != nil {
 			return nil, errors.Join(err, f.close())
 		}
 	}
 	return f, nil
 }
 
-// create writes the file with its buckets under a temporary name and then links it
+// createBoltFile writes the file with its buckets under a temporary name and then links it
 // into place. So nobody ever finds an incomplete file, not even after a crash.
-func create(path string, l layout, opts Options) (err error) {
-	fresh := fmt.Sprintf("%s.new-%d", path, os.Getpid())
-	if err := os.Remove(fresh); err != nil && !errors.Is(err, fs.ErrNotExist) {
+func createBoltFile(path string, l layout, opts Options) (err error) {
+	tempPath := fmt.Sprintf("%s.new-%d", path, os.Getpid())
+	if err := os.Remove(tempPath); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return storageError("create", path, err)
 	}
 	defer func() {
-		if e := os.Remove(fresh); e != nil && !errors.Is(e, fs.ErrNotExist) && err == nil {
+		if e := os.Remove(tempPath); e != nil && !errors.Is(e, fs.ErrNotExist) && err == nil {
 			err = storageError("create", path, e)
 		}
 	}()
-	f, err := openBolt(fresh, opts)
+	f, err := openBolt(tempPath, opts)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(f.update(l.init), f.close()); err != nil {
+	if err := errors.Join(f.update(l.createBuckets), f.close()); err != nil {
 		return err
 	}
 	// A link, unlike a rename, does not replace a file that another process created
 	// meanwhile. Some file systems have no links: they get the rename.
-	err = os.Link(fresh, path)
+	err = os.Link(tempPath, path)
 	if errors.Is(err, fs.ErrExist) {
 		return nil
 	}
 	if err != nil {
-		err = os.Rename(fresh, path)
+		err = os.Rename(tempPath, path)
 	}
 	if err == nil {
 		err = fileio.SyncDir(filepath.Dir(path))
@@ -104,11 +104,11 @@ func create(path string, l layout, opts Options) (err error) {
 
 // openBolt opens a bbolt file and takes its lock. A damaged file, or one that is no
 // bbolt file, yields an error, not a panic.
-func openBolt(path string, opts Options) (f *file, err error) {
+func openBolt(path string, opts Options) (f *boltFile, err error) {
 	var handle *os.File
 	defer func() {
 		if r := recover(); r != nil {
-			f, err = nil, damaged(path, r)
+			f, err = nil, newDamagedError(path, r)
 		}
 		if err != nil && handle != nil {
 			// bbolt leaves the handle open if it panics; closing it twice does no harm.
@@ -137,15 +137,15 @@ func openBolt(path string, opts Options) (f *file, err error) {
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return nil, err
 	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum), errors.Is(err, bolterrors.ErrVersionMismatch):
-		return nil, damaged(path, err)
+		return nil, newDamagedError(path, err)
 	case err != nil:
 		return nil, storageError("open", path, err)
 	}
-	f = &file{db: db, path: path}
+	f = &boltFile{db: db, path: path}
 	if !sameFile(handle, path) {
 		return nil, errors.Join(errReplaced, f.close())
 	}
-	if err := f.checkLength(handle); err != nil {
+	if err := f.checkNotTruncated(handle); err != nil {
 		return nil, errors.Join(err, f.close())
 	}
 	return f, nil
@@ -161,24 +161,24 @@ func sameFile(handle *os.File, path string) bool {
 	return errA != nil || errB != nil || os.SameFile(a, b)
 }
 
-// checkLength verifies that the file is at least as long as its meta page says.
-func (f *file) checkLength(handle *os.File) error {
+// checkNotTruncated verifies that the file is at least as long as its meta page says.
+func (f *boltFile) checkNotTruncated(handle *os.File) error {
 	info, err := handle.Stat()
 	if err != nil {
 		return storageError("open", f.path, err)
 	}
 	return f.view(func(tx *bbolt.Tx) error {
 		if info.Size() < tx.Size() {
-			return damaged(f.path, fmt.Sprintf("it is truncated to %d of %d bytes", info.Size(), tx.Size()))
+			return newDamagedError(f.path, fmt.Sprintf("it is truncated to %d of %d bytes", info.Size(), tx.Size()))
 		}
 		return nil
 	})
 }
 
 // view runs a read-only transaction.
-func (f *file) view(fn func(*bbolt.Tx) error) (err error) {
-	defer f.resident.after()
-	defer f.rescue("read", &err)
+func (f *boltFile) view(fn func(*bbolt.Tx) error) (err error) {
+	defer f.residentLimiter.releasePagesIfOverLimit()
+	defer f.recoverAndWrapError("read", &err)
 	f.readers.Add(1)
 	defer f.readers.Add(-1)
 	return f.db.View(fn)
@@ -186,27 +186,27 @@ func (f *file) view(fn func(*bbolt.Tx) error) (err error) {
 
 // update runs a read-write transaction. If it returns nil, all changes are on disk. If
 // fn fails, none is.
-func (f *file) update(fn func(*bbolt.Tx) error) (err error) {
-	defer f.resident.after()
-	defer f.last.note(&err)
-	defer f.rescue("write", &err)
+func (f *boltFile) update(fn func(*bbolt.Tx) error) (err error) {
+	defer f.residentLimiter.releasePagesIfOverLimit()
+	defer f.lastWrite.recordResult(&err)
+	defer f.recoverAndWrapError("write", &err)
 	if err := f.lease.Check(); err != nil {
 		return err
 	}
 	return f.db.Update(fn)
 }
 
-// rescue turns a panic or an error of a transaction into an error that names the file.
+// recoverAndWrapError turns a panic or an error of a transaction into an error that names the file.
 // Corrupt pages make bbolt or this package's decoders panic. A panic in a caller's callback is a bug there, and continues.
-func (f *file) rescue(doing string, err *error) {
+func (f *boltFile) recoverAndWrapError(action string, err *error) {
 	if r := recover(); r != nil {
 		if !panickedInStore() {
 			panic(r)
 		}
-		*err = damaged(f.path, r)
+		*err = newDamagedError(f.path, r)
 	}
-	if *err != nil && !isDomain(*err) {
-		*err = storageError(doing, f.path, *err)
+	if *err != nil && !isDomainError(*err) {
+		*err = storageError(action, f.path, *err)
 	}
 }
 
@@ -224,21 +224,21 @@ func panickedInStore() bool {
 	return true
 }
 
-// check runs bbolt's consistency check.
-func (f *file) check() error {
+// checkConsistency runs bbolt's consistency check.
+func (f *boltFile) checkConsistency() error {
 	return f.view(func(tx *bbolt.Tx) error {
 		var errs []error
 		for err := range tx.Check() {
 			errs = append(errs, err)
 		}
 		if err := errors.Join(errs...); err != nil {
-			return damaged(f.path, err)
+			return newDamagedError(f.path, err)
 		}
 		return nil
 	})
 }
 
-func (f *file) close() error {
+func (f *boltFile) close() error {
 	if err := f.db.Close(); err != nil {
 		return storageError("close", f.path, err)
 	}

@@ -109,7 +109,7 @@ func TestFullDisk(t *testing.T) {
 		t.Errorf("left behind: %s", got)
 	}
 	refs := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s1"}, Attempt: 2}
-	_, err = s.Logs.Append(refs, "stdout", 0, make([]byte, 2*maxShort))
+	_, err = s.Logs.Append(refs, "stdout", 0, make([]byte, 2*maxShortLogBytes))
 	told(t, err, sweeps.ErrStorage, "stdout", "no space left")
 
 	verifyCommits(t, s, n)

@@ -11,9 +11,9 @@ import (
 // or moved file keeps the name.
 var identityKey = []byte("identity")
 
-// identity returns the home's unique name. A home of an earlier version has no name: it is
+// loadOrCreateHomeID returns the home's unique name. A home of an earlier version has no name: it is
 // given one now, unless it is opened read-only.
-func (f *file) identity(readOnly bool) (id string, err error) {
+func (f *boltFile) loadOrCreateHomeID(readOnly bool) (id string, err error) {
 	err = f.view(func(tx *bbolt.Tx) error {
 		id = string(tx.Bucket(metaBucket).Get(identityKey))
 		return nil

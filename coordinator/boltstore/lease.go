@@ -28,7 +28,7 @@ func acquireLease(dir string, opts Options) (lease *fileio.DirLease, err error) 
 		}
 	}
 	if errors.As(err, &held) {
-		return nil, inUse(dir, held)
+		return nil, homeInUseError(dir, held)
 	}
 	if err != nil {
 		return nil, storageError("take", dir, err)
@@ -37,7 +37,7 @@ func acquireLease(dir string, opts Options) (lease *fileio.DirLease, err error) 
 		return lease, nil
 	}
 	for _, name := range []string{stateLayout.name, metricsLayout.name} {
-		if err := detach(filepath.Join(dir, name)); err != nil {
+		if err := replaceWithCopy(filepath.Join(dir, name)); err != nil {
 			lease.Release()
 			return nil, err
 		}
@@ -46,16 +46,16 @@ func acquireLease(dir string, opts Options) (lease *fileio.DirLease, err error) 
 	return lease, nil
 }
 
-// inUse returns the error for a home that another process holds.
-func inUse(dir string, who error) error {
+// homeInUseError returns the error for a home that another process holds.
+func homeInUseError(dir string, holder error) error {
 	return fmt.Errorf("%w: the home directory %s is in use (%w); "+
 		"hint: stop that process, connect to it with --coordinator HOST:PORT, or choose another --home. If its machine is off, try again after %s",
-		sweeps.ErrConflict, dir, who, fileio.LeaseTimeout())
+		sweeps.ErrConflict, dir, holder, fileio.LeaseTimeout())
 }
 
-// detach replaces a file with a copy. A process whose lease expired in the middle of a commit may still finish the commit, and
+// replaceWithCopy replaces a file with a copy. A process whose lease expired in the middle of a commit may still finish the commit, and
 // then writes to the unlinked file. The meta pages are copied first, so the copy contains either the whole commit or none of it.
-func detach(path string) error {
+func replaceWithCopy(path string) error {
 	from, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -68,16 +68,16 @@ func detach(path string) error {
 	if err != nil {
 		return storageError("inspect", path, err)
 	}
-	to, err := os.OpenFile(copyOf(path), os.O_CREATE|os.O_WRONLY|os.O_TRUNC, info.Mode())
+	to, err := os.OpenFile(compactCopyPath(path), os.O_CREATE|os.O_WRONLY|os.O_TRUNC, info.Mode())
 	if err != nil {
 		return storageError("copy", path, err)
 	}
 	_, err = io.Copy(to, from)
 	if err = errors.Join(err, to.Sync(), to.Close(), from.Close()); err == nil { // Windows cannot replace an open file
-		err = fileio.Rename(copyOf(path), path)
+		err = fileio.Rename(compactCopyPath(path), path)
 	}
 	if err != nil {
-		_ = os.Remove(copyOf(path)) // the first error tells more
+		_ = os.Remove(compactCopyPath(path)) // the first error tells more
 		return storageError("copy", path, err)
 	}
 	return nil

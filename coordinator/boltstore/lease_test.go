@@ -41,7 +41,7 @@ func TestDetach(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := detach(path); err != nil {
+	if err := replaceWithCopy(path); err != nil {
 		t.Fatal(err)
 	}
 	_, err = late.WriteString("damage!")

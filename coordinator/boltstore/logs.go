@@ -27,17 +27,17 @@ type logStore struct {
 	seed     maphash.Seed
 	// locks make it atomic to read the length of a file and to append to it. Each lock
 	// is for a stripe of the files.
-	locks  [64]sync.Mutex
-	groups groups
-	last   lastWrite
+	locks     [64]sync.Mutex
+	shortLogs shortLogCache
+	lastWrite lastWrite
 }
 
 func newLogStore(root string, readOnly bool, lease *fileio.DirLease) *logStore {
 	return &logStore{root: root, readOnly: readOnly, lease: lease, seed: maphash.MakeSeed()}
 }
 
-// checkName refuses what cannot name a file.
-func checkName(name string) error {
+// checkFileName refuses what cannot name a file.
+func checkFileName(name string) error {
 	if name == "" || len(name) > 200 || strings.HasPrefix(name, ".") || strings.ContainsAny(name, "/\\:\x00") {
 		return fmt.Errorf("%w: %q cannot name a file", sweeps.ErrInvalid, name)
 	}
@@ -45,16 +45,16 @@ func checkName(name string) error {
 }
 
 // `folder` returns the directory of a sweep's logs.
-func (l *logStore) folder(id sweeps.SweepID) (string, error) {
-	return filepath.Join(l.root, string(id)), checkName(string(id))
+func (l *logStore) sweepDir(id sweeps.SweepID) (string, error) {
+	return filepath.Join(l.root, string(id)), checkFileName(string(id))
 }
 
 // path returns the file of a stream. Ids come from clients: one that is no plain file
 // name is refused.
 func (l *logStore) path(ref sweeps.AttemptRef, stream string) (string, error) {
-	dir, err := l.folder(ref.Sweep)
+	dir, err := l.sweepDir(ref.Sweep)
 	if err == nil {
-		err = checkName(stream)
+		err = checkFileName(stream)
 	}
 	if err != nil {
 		return "", fmt.Errorf("log of %s: %w", ref, err)
@@ -65,7 +65,7 @@ func (l *logStore) path(ref sweeps.AttemptRef, stream string) (string, error) {
 // Append implements coordinator.LogStore. On a full disk the beginning of the data may
 // be written. The next append continues behind it.
 func (l *logStore) Append(ref sweeps.AttemptRef, stream string, offset int64, data []byte) (next int64, err error) {
-	defer l.last.note(&err)
+	defer l.lastWrite.recordResult(&err)
 	path, err := l.path(ref, stream)
 	if err != nil {
 		return 0, err
@@ -80,7 +80,7 @@ func (l *logStore) Append(ref sweeps.AttemptRef, stream string, offset int64, da
 	f, size, err := openLog(path, false)
 	if err == nil && f == nil {
 		var all []byte
-		err = l.short(ref, func(g *group) (err error) {
+		err = l.withShortLogFile(ref, func(g *shortLogFile) (err error) {
 			next, all, err = g.append(streamKey{ref.Index, ref.Attempt, stream}, offset, data)
 			return err
 		})
@@ -115,13 +115,13 @@ func (l *logStore) lock(path string) (unlock func()) {
 	return lock.Unlock
 }
 
-// short calls fn with the group that has the attempt's short output.
-func (l *logStore) short(ref sweeps.AttemptRef, fn func(*group) error) error {
-	dir, err := l.folder(ref.Sweep)
+// withShortLogFile calls fn with the group that has the attempt's short output.
+func (l *logStore) withShortLogFile(ref sweeps.AttemptRef, fn func(*shortLogFile) error) error {
+	dir, err := l.sweepDir(ref.Sweep)
 	if err != nil {
 		return err
 	}
-	return l.groups.with(dir, ref, l.readOnly, fn)
+	return l.shortLogs.withLockedFile(dir, ref, l.readOnly, fn)
 }
 
 // openLog opens a log for writing and returns its length. A missing log is created if
@@ -158,7 +158,7 @@ func (l *logStore) Read(ref sweeps.AttemptRef, stream string, offset int64, limi
 	}
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = l.short(ref, func(g *group) (err error) {
+		err = l.withShortLogFile(ref, func(g *shortLogFile) (err error) {
 			data, err = g.read(streamKey{ref.Index, ref.Attempt, stream}, offset, limit)
 			return err
 		})
@@ -194,9 +194,9 @@ func (l *logStore) Written(ref sweeps.AttemptRef, stream string) (size int64, at
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		err = l.short(ref, func(g *group) error {
+		err = l.withShortLogFile(ref, func(g *shortLogFile) error {
 			found := g.streams[streamKey{ref.Index, ref.Attempt, stream}]
-			size, at = found.size, found.at
+			size, at = found.size, found.lastAppend
 			return nil
 		})
 		return size, at, err

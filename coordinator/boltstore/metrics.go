@@ -44,7 +44,7 @@ const (
 )
 
 // metricStore is the coordinator.MetricStore in metrics.db.
-type metricStore struct{ f *file }
+type metricStore struct{ f *boltFile }
 
 func attemptKey(number uint32, ref sweeps.AttemptRef) string {
 	return string(binary.BigEndian.AppendUint32(rowKey(number, ref.Index), uint32(ref.Attempt)))
@@ -59,8 +59,8 @@ func chunkKey(series []byte, chunk uint32) []byte {
 	return binary.BigEndian.AppendUint32(slices.Clone(series), chunk)
 }
 
-// appending has the new points of one attempt in one Append.
-type appending struct {
+// pendingPoints has the new points of one attempt in one Append.
+type pendingPoints struct {
 	key    string
 	next   int64 // number of recorded points, including points
 	points []sweeps.Point
@@ -81,9 +81,9 @@ func (s *metricStore) Append(batches []curves.Batch) ([]int64, error) {
 	}
 	var next []int64
 	err := s.f.update(func(tx *bbolt.Tx) error {
-		var work map[string]*appending
+		var work map[string]*pendingPoints
 		var err error
-		if next, work, err = newPoints(tx, batches); err != nil {
+		if next, work, err = selectNewPoints(tx, batches); err != nil {
 			return err
 		}
 		if len(work) == 0 {
@@ -91,7 +91,7 @@ func (s *metricStore) Append(batches []curves.Batch) ([]int64, error) {
 		}
 		var e blockEncoder
 		for _, key := range slices.Sorted(maps.Keys(work)) {
-			if err := s.write(tx, &e, work[key]); err != nil {
+			if err := s.writePoints(tx, &e, work[key]); err != nil {
 				return err
 			}
 		}
@@ -103,31 +103,31 @@ func (s *metricStore) Append(batches []curves.Batch) ([]int64, error) {
 	return next, nil
 }
 
-// newPoints finds the new points of the batches, and how many points of each attempt can
+// selectNewPoints finds the new points of the batches, and how many points of each attempt can
 // be acknowledged.
-func newPoints(tx *bbolt.Tx, batches []curves.Batch) (next []int64, work map[string]*appending, err error) {
+func selectNewPoints(tx *bbolt.Tx, batches []curves.Batch) (next []int64, work map[string]*pendingPoints, err error) {
 	numbers, attempts := tx.Bucket(sweepNumbersBucket), tx.Bucket(attemptsBucket)
 	next = make([]int64, len(batches))
-	work = map[string]*appending{}
+	work = map[string]*pendingPoints{}
 	for i, b := range batches {
-		number := numberOf(numbers, b.Ref.Sweep)
+		number := sweepNumberOf(numbers, b.Ref.Sweep)
 		if number == 0 {
 			leavesGap := b.First != 0 && b.First != curves.Behind
 			if leavesGap || len(b.Points) == 0 {
 				continue
 			}
-			if number, err = assignNumber(numbers, b.Ref.Sweep); err != nil {
+			if number, err = assignSweepNumber(numbers, b.Ref.Sweep); err != nil {
 				return nil, nil, err
 			}
 		}
 		key := attemptKey(number, b.Ref)
 		a := work[key]
 		if a == nil {
-			a = &appending{key: key}
+			a = &pendingPoints{key: key}
 			if v := attempts.Get([]byte(key)); v != nil {
 				d := &decoder{b: v}
 				a.next = int64(d.uvarint())
-				if err := d.end(); err != nil {
+				if err := d.checkFullyRead(); err != nil {
 					return nil, nil, fmt.Errorf("points of %s: %w", b.Ref, err)
 				}
 			}
@@ -145,8 +145,8 @@ func newPoints(tx *bbolt.Tx, batches []curves.Batch) (next []int64, work map[str
 	return next, work, nil
 }
 
-// write records the points of one attempt.
-func (s *metricStore) write(tx *bbolt.Tx, e *blockEncoder, a *appending) error {
+// writePoints records the points of one attempt.
+func (s *metricStore) writePoints(tx *bbolt.Tx, e *blockEncoder, a *pendingPoints) error {
 	attempts := tx.Bucket(attemptsBucket)
 	records := tx.Bucket(seriesBucket)
 	chunks := tx.Bucket(chunksBucket)
@@ -157,18 +157,18 @@ func (s *metricStore) write(tx *bbolt.Tx, e *blockEncoder, a *appending) error {
 	if err != nil {
 		return err
 	}
-	byName := make(map[string]*addition, len(known))
+	byName := make(map[string]*seriesUpdate, len(known))
 	for i := range known {
-		byName[known[i].name] = &addition{numbered: known[i]}
+		byName[known[i].name] = &seriesUpdate{numberedSeries: known[i]}
 	}
-	var changed []*addition
+	var changed []*seriesUpdate
 	for _, p := range a.points {
 		add := byName[p.Metric]
 		if add == nil {
-			add = &addition{numbered: numbered{series: &series{name: p.Metric}, number: uint32(len(byName))}}
+			add = &seriesUpdate{numberedSeries: numberedSeries{series: &series{name: p.Metric}, number: uint32(len(byName))}}
 			byName[p.Metric] = add
 			if !p.Anew {
-				if err := s.inherit(tx, a.key, add, p.Step); err != nil {
+				if err := s.inheritEarlierPoints(tx, a.key, add, p.Step); err != nil {
 					return err
 				}
 			}
@@ -177,17 +177,17 @@ func (s *metricStore) write(tx *bbolt.Tx, e *blockEncoder, a *appending) error {
 			changed = append(changed, add)
 		}
 		if p.Anew {
-			if err := add.begin(chunks, a.key); err != nil {
+			if err := add.clearSeries(chunks, a.key); err != nil {
 				return err
 			}
 		}
-		add.points = append(add.points, fromPoint(p))
+		add.points = append(add.points, toBlockPoint(p))
 		add.summary = add.summary.Add(p)
 	}
-	slices.SortFunc(changed, func(x, y *addition) int { return cmp.Compare(x.number, y.number) })
+	slices.SortFunc(changed, func(x, y *seriesUpdate) int { return cmp.Compare(x.number, y.number) })
 	for _, add := range changed {
 		key := seriesKey(a.key, add.number)
-		err := add.add(e, add.points, func(number uint32, block []byte) error {
+		err := add.addPoints(e, add.points, func(number uint32, block []byte) error {
 			chunk := chunkKey(key, number/chunkBlocks)
 			var before []byte
 			if number%chunkBlocks > 0 {
@@ -196,21 +196,21 @@ func (s *metricStore) write(tx *bbolt.Tx, e *blockEncoder, a *appending) error {
 			return chunks.Put(chunk, appendBlock(slices.Clone(before), block))
 		})
 		if errors.Is(err, errCorrupt) {
-			return damaged(s.f.path, fmt.Sprintf("series %x: %v", key, err))
+			return newDamagedError(s.f.path, fmt.Sprintf("series %x: %v", key, err))
 		}
 		if err != nil {
 			return err
 		}
-		if err := records.Put(key, add.append(nil)); err != nil {
+		if err := records.Put(key, add.appendEncoded(nil)); err != nil {
 			return err
 		}
 	}
 	return attempts.Put([]byte(a.key), binary.AppendUvarint(nil, uint64(a.next)))
 }
 
-// inherit begins a series with the points of its metric that an earlier attempt recorded below a step. A trainer that
+// inheritEarlierPoints begins a series with the points of its metric that an earlier attempt recorded below a step. A trainer that
 // resumes from a directory of its own reports only new points.
-func (s *metricStore) inherit(tx *bbolt.Tx, attempt string, add *addition, step int64) error {
+func (s *metricStore) inheritEarlierPoints(tx *bbolt.Tx, attempt string, add *seriesUpdate, step int64) error {
 	trial, n := attempt[:rowKeySize], binary.BigEndian.Uint32([]byte(attempt[rowKeySize:]))
 	for n--; int32(n) > 0; n-- {
 		before := string(binary.BigEndian.AppendUint32([]byte(trial), n))
@@ -218,13 +218,13 @@ func (s *metricStore) inherit(tx *bbolt.Tx, attempt string, add *addition, step 
 		if err != nil {
 			return err
 		}
-		i := slices.IndexFunc(list, func(r numbered) bool { return r.name == add.name })
+		i := slices.IndexFunc(list, func(r numberedSeries) bool { return r.name == add.name })
 		if i < 0 {
 			continue // that attempt ended before it reported the metric
 		}
-		points, err := s.pointsBelow(tx, seriesKey(before, list[i].number), list[i].series, step)
+		points, err := s.pointsBeforeStep(tx, seriesKey(before, list[i].number), list[i].series, step)
 		for _, p := range points {
-			add.summary = add.summary.Add(p.point(add.name))
+			add.summary = add.summary.Add(p.toSweepsPoint(add.name))
 		}
 		add.points = append(add.points, points...)
 		return err
@@ -232,19 +232,19 @@ func (s *metricStore) inherit(tx *bbolt.Tx, attempt string, add *addition, step 
 	return nil
 }
 
-// pointsBelow returns the points of a series below a step.
-func (s *metricStore) pointsBelow(tx *bbolt.Tx, key []byte, r *series, step int64) (below []point, err error) {
+// pointsBeforeStep returns the points of a series below a step.
+func (s *metricStore) pointsBeforeStep(tx *bbolt.Tx, key []byte, r *series, step int64) (below []point, err error) {
 	var points []point
 	for next, done := uint32(0), false; !done; {
-		blocks, err := s.blocks(tx, key, r, next)
+		blocks, err := s.readBlocksFrom(tx, key, r, next)
 		if err != nil {
-			return nil, damaged(s.f.path, fmt.Sprintf("series %x: %v", key, err))
+			return nil, newDamagedError(s.f.path, fmt.Sprintf("series %x: %v", key, err))
 		}
-		done = next >= r.full
+		done = next >= r.fullBlocks
 		next += uint32(len(blocks))
 		for _, b := range blocks {
 			if points, err = decodeBlock(points[:0], b); err != nil {
-				return nil, damaged(s.f.path, fmt.Sprintf("series %x: %v", key, err))
+				return nil, newDamagedError(s.f.path, fmt.Sprintf("series %x: %v", key, err))
 			}
 			for _, p := range points {
 				if p.step < step {
@@ -256,22 +256,22 @@ func (s *metricStore) pointsBelow(tx *bbolt.Tx, key []byte, r *series, step int6
 	return below, nil
 }
 
-// numbered is a series and its number in the attempt.
-type numbered struct {
+// numberedSeries is a series and its number in the attempt.
+type numberedSeries struct {
 	*series
 	number uint32
 }
 
-// addition is a series and the points that an append adds to it.
-type addition struct {
-	numbered
+// seriesUpdate is a series and the points that an append adds to it.
+type seriesUpdate struct {
+	numberedSeries
 	points []point
 }
 
-// begin deletes the points that the series has so far.
-func (a *addition) begin(chunks *bbolt.Bucket, attempt string) error {
+// clearSeries deletes the points that the series has so far.
+func (a *seriesUpdate) clearSeries(chunks *bbolt.Bucket, attempt string) error {
 	a.points = a.points[:0]
-	a.full = 0
+	a.fullBlocks = 0
 	a.tail = nil
 	for {
 		if deleted, err := deleteKeyBatch(chunks, seriesKey(attempt, a.number)); err != nil || deleted == 0 {
@@ -282,24 +282,24 @@ func (a *addition) begin(chunks *bbolt.Bucket, attempt string) error {
 
 // seriesOf returns the attempt's series by number. Their tails are in the file's memory
 // map, so they are valid only during the transaction.
-func (s *metricStore) seriesOf(tx *bbolt.Tx, attempt string) ([]numbered, error) {
-	var list []numbered
+func (s *metricStore) seriesOf(tx *bbolt.Tx, attempt string) ([]numberedSeries, error) {
+	var list []numberedSeries
 	c := tx.Bucket(seriesBucket).Cursor()
 	for k, v := c.Seek([]byte(attempt)); len(k) == seriesKeySize && bytes.HasPrefix(k, []byte(attempt)); k, v = c.Next() {
 		record, err := decodeSeries(v)
 		if err != nil {
-			return nil, damaged(s.f.path, fmt.Sprintf("series %x: %v", k, err))
+			return nil, newDamagedError(s.f.path, fmt.Sprintf("series %x: %v", k, err))
 		}
-		list = append(list, numbered{record, binary.BigEndian.Uint32(k[attemptKeySize:])})
+		list = append(list, numberedSeries{record, binary.BigEndian.Uint32(k[attemptKeySize:])})
 	}
 	return list, nil
 }
 
-// attempt runs fn in a read transaction with the key of the attempt. It does not call
+// viewAttempt runs fn in a read transaction with the key of the attempt. It does not call
 // fn if nothing was ever recorded of the sweep.
-func (s *metricStore) attempt(ref sweeps.AttemptRef, fn func(tx *bbolt.Tx, key string) error) error {
+func (s *metricStore) viewAttempt(ref sweeps.AttemptRef, fn func(tx *bbolt.Tx, key string) error) error {
 	return s.f.view(func(tx *bbolt.Tx) error {
-		number := numberOf(tx.Bucket(sweepNumbersBucket), ref.Sweep)
+		number := sweepNumberOf(tx.Bucket(sweepNumbersBucket), ref.Sweep)
 		if number == 0 {
 			return nil
 		}
@@ -310,7 +310,7 @@ func (s *metricStore) attempt(ref sweeps.AttemptRef, fn func(tx *bbolt.Tx, key s
 // Summaries implements coordinator.MetricStore.
 func (s *metricStore) Summaries(ref sweeps.AttemptRef) (map[string]sweeps.Summary, error) {
 	out := map[string]sweeps.Summary{}
-	err := s.attempt(ref, func(tx *bbolt.Tx, key string) error {
+	err := s.viewAttempt(ref, func(tx *bbolt.Tx, key string) error {
 		list, err := s.seriesOf(tx, key)
 		for _, r := range list {
 			out[r.name] = r.summary
@@ -329,7 +329,7 @@ func (s *metricStore) Read(ref sweeps.AttemptRef, metric string, fn func(sweeps.
 	// because a series never changes its number.
 	var names []string
 	numbers := map[string]uint32{}
-	err := s.attempt(ref, func(tx *bbolt.Tx, key string) error {
+	err := s.viewAttempt(ref, func(tx *bbolt.Tx, key string) error {
 		list, err := s.seriesOf(tx, key)
 		for _, r := range list {
 			if metric == "" || metric == r.name {
@@ -359,16 +359,16 @@ func (s *metricStore) readSeries(ref sweeps.AttemptRef, name string, number uint
 	next := uint32(0) // the next full block to read
 	for done := false; !done; {
 		var blocks [][]byte
-		err := s.attempt(ref, func(tx *bbolt.Tx, attempt string) error {
+		err := s.viewAttempt(ref, func(tx *bbolt.Tx, attempt string) error {
 			key := seriesKey(attempt, number)
 			r, err := decodeSeries(tx.Bucket(seriesBucket).Get(key))
 			if err == nil {
-				blocks, err = s.blocks(tx, key, r, next)
+				blocks, err = s.readBlocksFrom(tx, key, r, next)
 			}
 			if err != nil {
-				return damaged(s.f.path, fmt.Sprintf("series %x: %v", key, err))
+				return newDamagedError(s.f.path, fmt.Sprintf("series %x: %v", key, err))
 			}
-			done = next >= r.full // r.full is below next if the series was begun anew meanwhile
+			done = next >= r.fullBlocks // r.full is below next if the series was begun anew meanwhile
 			next += uint32(len(blocks))
 			return nil
 		})
@@ -377,10 +377,10 @@ func (s *metricStore) readSeries(ref sweeps.AttemptRef, name string, number uint
 		}
 		for _, b := range blocks {
 			if points, err = decodeBlock(points[:0], b); err != nil {
-				return false, damaged(s.f.path, fmt.Sprintf("metric %q of %s: %v", name, ref, err))
+				return false, newDamagedError(s.f.path, fmt.Sprintf("metric %q of %s: %v", name, ref, err))
 			}
 			for _, p := range points {
-				if !fn(p.point(name)) {
+				if !fn(p.toSweepsPoint(name)) {
 					return false, nil
 				}
 			}
@@ -389,10 +389,10 @@ func (s *metricStore) readSeries(ref sweeps.AttemptRef, name string, number uint
 	return true, nil
 }
 
-// blocks returns a copy of the series' full blocks from next on, up to the end of their
+// readBlocksFrom returns a copy of the series' full blocks from next on, up to the end of their
 // chunk. Behind the last full block it returns the blocks of the tail.
-func (s *metricStore) blocks(tx *bbolt.Tx, key []byte, r *series, next uint32) ([][]byte, error) {
-	if next >= r.full {
+func (s *metricStore) readBlocksFrom(tx *bbolt.Tx, key []byte, r *series, next uint32) ([][]byte, error) {
+	if next >= r.fullBlocks {
 		return splitBlocks(bytes.Clone(r.tail))
 	}
 	chunk := next / chunkBlocks
@@ -400,7 +400,7 @@ func (s *metricStore) blocks(tx *bbolt.Tx, key []byte, r *series, next uint32) (
 	if err != nil {
 		return nil, err
 	}
-	if want := min(r.full-chunk*chunkBlocks, chunkBlocks); uint32(len(list)) != want {
+	if want := min(r.fullBlocks-chunk*chunkBlocks, chunkBlocks); uint32(len(list)) != want {
 		return nil, fmt.Errorf("%w: %d blocks in chunk %d, want %d", errCorrupt, len(list), chunk, want)
 	}
 	return list[next%chunkBlocks:], nil

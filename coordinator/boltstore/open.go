@@ -53,12 +53,12 @@ type Stores struct {
 	// Restored is when the home was last restored from a backup, in ms since 1970; 0 if never.
 	Restored int64
 
-	lease    *fileio.DirLease // nil if the home is opened read-only
-	files    []*file
-	columns  *columnCache
-	preparer *preparer
-	blobs    *blobStore
-	writes   []*lastWrite
+	lease        *fileio.DirLease // nil if the home is opened read-only
+	files        []*boltFile
+	columns      *columnCache
+	cacheBuilder *cacheBuilder
+	blobs        *blobStore
+	writes       []*lastWrite
 }
 
 // Open opens the stores in a home directory, and creates the directory if necessary. Errors wrap
@@ -82,40 +82,40 @@ func Open(dir string, opts Options) (*Stores, error) {
 			return nil, errors.Join(err, s.Close())
 		}
 		if opts.Reclaim != nil && !opts.ReadOnly {
-			if f, err = f.reclaim(dir, l, opts); err != nil {
+			if f, err = f.compactIfMostlyFree(dir, l, opts); err != nil {
 				return nil, errors.Join(err, s.Close())
 			}
 		}
 		f.lease = lease
 		s.files = append(s.files, f)
 	}
-	id, err := s.files[0].identity(opts.ReadOnly)
+	id, err := s.files[0].loadOrCreateHomeID(opts.ReadOnly)
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	s.Identity = id
-	if s.Restored, err = s.files[0].restored(); err != nil {
+	if s.Restored, err = s.files[0].lastRestoreTime(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
-	resident := &residency{files: s.files, limit: maxResident}
+	resident := &residentLimiter{files: s.files, limit: maxResident}
 	for _, f := range s.files {
-		f.resident = resident
+		f.residentLimiter = resident
 	}
 	s.Metrics = &metricStore{s.files[1]}
-	s.columns = openColumns(dir, s.files[0], id, opts)
+	s.columns = openColumnCache(dir, s.files[0], id, opts)
 	state := &stateStore{f: s.files[0], columns: s.columns}
 	state.runs.Most = 4096
-	s.preparer = newPreparer(state, s.Metrics.Summaries)
-	state.preparer = s.preparer
+	s.cacheBuilder = newCacheBuilder(state, s.Metrics.Summaries)
+	state.cacheBuilder = s.cacheBuilder
 	s.State = state
 	logs := newLogStore(filepath.Join(dir, "logs"), opts.ReadOnly, lease)
 	s.blobs = &blobStore{root: filepath.Join(dir, "checkpoints"), readOnly: opts.ReadOnly}
 	s.Logs, s.Blobs = logs, s.blobs
-	s.writes = []*lastWrite{&s.files[0].last, &s.files[1].last, &logs.last, &s.blobs.last}
+	s.writes = []*lastWrite{&s.files[0].lastWrite, &s.files[1].lastWrite, &logs.lastWrite, &s.blobs.lastWrite}
 	s.References = newReferenceStore(dir, opts.ReadOnly)
-	s.Artifacts = &artifactStore{root: filepath.Join(dir, artifactFolder), readOnly: opts.ReadOnly}
+	s.Artifacts = &artifactStore{root: filepath.Join(dir, artifactDir), readOnly: opts.ReadOnly}
 	if !opts.ReadOnly {
-		s.preparer.start()
+		s.cacheBuilder.start()
 	}
 	return s, nil
 }
@@ -123,9 +123,9 @@ func Open(dir string, opts Options) (*Stores, error) {
 // Close releases the home; everything committed is on disk. It may be called again.
 func (s *Stores) Close() error {
 	var errs []error
-	if s.preparer != nil {
-		s.preparer.stop()
-		s.preparer.finish()
+	if s.cacheBuilder != nil {
+		s.cacheBuilder.stop()
+		s.cacheBuilder.cacheChangedSweeps()
 		s.columns.close()
 		s.blobs.close()
 	}
@@ -147,7 +147,7 @@ func (s *Stores) Lost() <-chan struct{} { return s.lease.Lost() }
 func (s *Stores) Check() error {
 	var errs []error
 	for _, f := range s.files {
-		errs = append(errs, f.check())
+		errs = append(errs, f.checkConsistency())
 	}
 	return errors.Join(errs...)
 }
@@ -164,7 +164,7 @@ func prepareHome(dir string, readOnly bool) error {
 	case err == nil:
 		return fmt.Errorf("%w: the home directory %s is a file, not a directory; hint: move it away, or choose another --home", sweeps.ErrStorage, dir)
 	case errors.Is(err, fs.ErrNotExist) && readOnly:
-		return nothingStored(dir)
+		return emptyHomeError(dir)
 	case errors.Is(err, fs.ErrNotExist):
 		if err = fileio.MakePrivate(dir); err == nil {
 			return nil
@@ -173,6 +173,6 @@ func prepareHome(dir string, readOnly bool) error {
 	return storageError("create the home directory", dir, err)
 }
 
-func nothingStored(dir string) error {
+func emptyHomeError(dir string) error {
 	return fmt.Errorf("%w: nothing is stored in the home directory %s; hint: run a sweep first, or choose another --home", sweeps.ErrNotFound, dir)
 }

@@ -283,7 +283,7 @@ func TestUpgrade(t *testing.T) {
 		now:     later.upgrades[now],
 		now + 1: func(*bbolt.Tx) error { return errors.New("cannot") },
 	}
-	open := func(l layout, opts Options) (*file, error) { return openFile(dir, l, opts) }
+	open := func(l layout, opts Options) (*boltFile, error) { return openFile(dir, l, opts) }
 
 	readOnly := quick
 	readOnly.ReadOnly = true
@@ -312,7 +312,7 @@ func TestUpgrade(t *testing.T) {
 			if got := string(tx.Bucket(added).Get([]byte("from"))); got != "last" {
 				t.Errorf("the upgrade left %q", got)
 			}
-			if n := numberOf(tx.Bucket(sweepIDsBucket), "s1"); n != 1 {
+			if n := sweepNumberOf(tx.Bucket(sweepIDsBucket), "s1"); n != 1 {
 				t.Errorf("the sweep's number is %d", n)
 			}
 			return nil

@@ -23,11 +23,11 @@ func TestTrialRecordIsCompact(t *testing.T) {
 
 func TestTrialHead(t *testing.T) {
 	trial := benchTrial(7, sweeps.TrialPending)
-	id, state, err := trialHead(appendTrial(nil, trial))
+	id, state, err := decodeIDAndState(appendTrial(nil, trial))
 	if err != nil || string(id) != string(trial.ID) || string(state) != "pending" {
 		t.Errorf("head %q, %q, error %v", id, state, err)
 	}
-	if _, _, err := trialHead([]byte{trialVersion + 1, 0, 0}); err == nil {
+	if _, _, err := decodeIDAndState([]byte{trialVersion + 1, 0, 0}); err == nil {
 		t.Error("a record of a later version has a head")
 	}
 }

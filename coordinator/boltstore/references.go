@@ -102,8 +102,8 @@ func (r *referenceStore) Used() bool {
 }
 
 // CountReferences returns how many checkpoints on shared storage a backup refers to. It skips the contents if r can seek.
-func CountReferences(r io.Reader) (n int) {
-	for in := tar.NewReader(r); ; {
+func CountReferences(backup io.Reader) (n int) {
+	for in := tar.NewReader(backup); ; {
 		h, err := in.Next()
 		if err != nil || !strings.HasPrefix(h.Name, "checkpoints/") { // they come first
 			return n

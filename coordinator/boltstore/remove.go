@@ -25,11 +25,11 @@ const purgeBatch = 2000
 // removeSweep is the first step.
 func (s *stateStore) removeSweep(tx *bbolt.Tx, id sweeps.SweepID) error {
 	ids, names := tx.Bucket(sweepIDsBucket), tx.Bucket(sweepNamesBucket)
-	number := numberOf(ids, id)
+	number := sweepNumberOf(ids, id)
 	if number == 0 {
 		return nil
 	}
-	s.columns.forget(tx, number)
+	s.columns.dropSweep(tx, number)
 	key := binary.BigEndian.AppendUint32(nil, number)
 	sw, err := s.readSweep(tx, key)
 	if err != nil {
@@ -52,15 +52,15 @@ func (s *stateStore) removeSweep(tx *bbolt.Tx, id sweeps.SweepID) error {
 		err = errors.Join(err, reuses.Delete(k))
 	}
 	for i := range sw.Versions {
-		err = errors.Join(err, tx.Bucket(sourcesBucket).Delete(versionKeyOf(key, i)))
+		err = errors.Join(err, tx.Bucket(sourcesBucket).Delete(sourceVersionKey(key, i)))
 	}
 	return errors.Join(err,
 		tx.Bucket(removedBucket).Put([]byte(id), key),
 		tx.Bucket(sweepsBucket).Delete(key), tx.Bucket(sourcesBucket).Delete(key), ids.Delete([]byte(id)))
 }
 
-// returnSweep gives a removed sweep the rows back that are still there, or there again.
-func returnSweep(tx *bbolt.Tx, id sweeps.SweepID) error {
+// undoSweepRemoval gives a removed sweep the rows back that are still there, or there again.
+func undoSweepRemoval(tx *bbolt.Tx, id sweeps.SweepID) error {
 	removed := tx.Bucket(removedBucket)
 	number := bytes.Clone(removed.Get([]byte(id)))
 	if number == nil {
@@ -69,8 +69,8 @@ func returnSweep(tx *bbolt.Tx, id sweeps.SweepID) error {
 	return errors.Join(tx.Bucket(sweepIDsBucket).Put([]byte(id), number), removed.Delete([]byte(id)))
 }
 
-// removed reports whether the sweep with a number was removed, so that only its rows are left.
-func removed(tx *bbolt.Tx, number uint32) bool {
+// isSweepRemoved reports whether the sweep with a number was removed, so that only its rows are left.
+func isSweepRemoved(tx *bbolt.Tx, number uint32) bool {
 	return tx.Bucket(sweepsBucket).Get(binary.BigEndian.AppendUint32(nil, number)) == nil
 }
 
@@ -102,7 +102,7 @@ func (s *stateStore) Purge(id sweeps.SweepID) error {
 				return errUnchanged
 			}
 			number = slices.Clone(number)
-			if keys := keysOf(tx.Bucket(trialsBucket), number, purgeBatch); len(keys) > 0 {
+			if keys := keysWithPrefix(tx.Bucket(trialsBucket), number, purgeBatch); len(keys) > 0 {
 				return s.deleteTrials(tx, binary.BigEndian.Uint32(number), keys)
 			}
 			for _, name := range [][]byte{runsBucket, annotationsBucket} {
@@ -115,9 +115,9 @@ func (s *stateStore) Purge(id sweeps.SweepID) error {
 				}
 			}
 			done = true
-			for _, key := range programKeys(tx, id) {
+			for _, key := range sourceTextKeys(tx, id) {
 				hadText = true
-				if err := deleteProgram(tx, key); err != nil {
+				if err := deleteSourceText(tx, key); err != nil {
 					return err
 				}
 			}
@@ -137,9 +137,9 @@ func (s *stateStore) Purge(id sweeps.SweepID) error {
 func (s *stateStore) deleteTrials(tx *bbolt.Tx, sweepNumber uint32, keys [][]byte) error {
 	trials := tx.Bucket(trialsBucket)
 	for _, k := range keys {
-		trial, _, err := trialHead(trials.Get(k))
+		trial, _, err := decodeIDAndState(trials.Get(k))
 		if err != nil {
-			return damaged(s.f.path, fmt.Sprintf("trial %x: %v", k, err))
+			return newDamagedError(s.f.path, fmt.Sprintf("trial %x: %v", k, err))
 		}
 		err = errors.Join(
 			tx.Bucket(trialIDsBucket).Delete(trialIDKey(trial, sweepNumber, rowIndex(k))),
@@ -153,7 +153,7 @@ func (s *stateStore) deleteTrials(tx *bbolt.Tx, sweepNumber uint32, keys [][]byt
 
 // deleteKeyBatch deletes up to purgeBatch keys that begin with prefix.
 func deleteKeyBatch(b *bbolt.Bucket, prefix []byte) (deleted int, err error) {
-	keys := keysOf(b, prefix, purgeBatch)
+	keys := keysWithPrefix(b, prefix, purgeBatch)
 	for _, key := range keys {
 		if err := b.Delete(key); err != nil {
 			return 0, err
@@ -162,11 +162,11 @@ func deleteKeyBatch(b *bbolt.Bucket, prefix []byte) (deleted int, err error) {
 	return len(keys), nil
 }
 
-// keysOf returns copies of the first keys of a bucket that begin with prefix, up to a limit.
-func keysOf(b *bbolt.Bucket, prefix []byte, most int) [][]byte {
+// keysWithPrefix returns copies of the first keys of a bucket that begin with prefix, up to a limit.
+func keysWithPrefix(b *bbolt.Bucket, prefix []byte, limit int) [][]byte {
 	var keys [][]byte
 	c := b.Cursor()
-	for k, _ := c.Seek(prefix); len(keys) < most && bytes.HasPrefix(k, prefix); k, _ = c.Next() {
+	for k, _ := c.Seek(prefix); len(keys) < limit && bytes.HasPrefix(k, prefix); k, _ = c.Next() {
 		keys = append(keys, bytes.Clone(k))
 	}
 	return keys
@@ -200,7 +200,7 @@ func (s *metricStore) Remove(id sweeps.SweepID) error {
 
 // Remove implements coordinator.LogStore.
 func (l *logStore) Remove(id sweeps.SweepID) error {
-	dir, err := l.folder(id)
+	dir, err := l.sweepDir(id)
 	if err != nil {
 		return err
 	}
@@ -210,6 +210,6 @@ func (l *logStore) Remove(id sweeps.SweepID) error {
 	if err := os.RemoveAll(dir); err != nil {
 		return storageError("remove", dir, err)
 	}
-	l.groups.drop(dir)
+	l.shortLogs.evictDir(dir)
 	return nil
 }

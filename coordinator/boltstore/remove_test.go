@@ -101,7 +101,7 @@ func purgedAfterACrash(t *testing.T, dir string) {
 }
 
 // An id never leads out of the logs' directory.
-func TestRemoveNamesAFolder(t *testing.T) {
+func TestRemoveNamesADirectory(t *testing.T) {
 	s := openHome(t, t.TempDir(), quick)
 	for _, id := range []sweeps.SweepID{"", ".", "..", "a/b"} {
 		if err := s.Logs.Remove(id); !errors.Is(err, sweeps.ErrInvalid) {

@@ -46,8 +46,8 @@ func (s *stateStore) readRun(tx *bbolt.Tx, number uint32, id string) (*sweeps.Pr
 	return r, nil
 }
 
-// runsOf calls fn for every run that the record of a trial names.
-func runsOf(t *sweeps.Trial, fn func(**sweeps.Provenance) error) error {
+// forEachRun calls fn for every run that the record of a trial names.
+func forEachRun(t *sweeps.Trial, fn func(**sweeps.Provenance) error) error {
 	if t.Run != nil {
 		if err := fn(&t.Run); err != nil {
 			return err
@@ -67,13 +67,13 @@ func runsOf(t *sweeps.Trial, fn func(**sweeps.Provenance) error) error {
 func (s *stateStore) readTrial(tx *bbolt.Tx, number uint32, key sweeps.TrialKey) (*sweeps.Trial, error) {
 	t, err := decodeTrial(key, tx.Bucket(trialsBucket).Get(rowKey(number, key.Index)))
 	if err == nil {
-		err = runsOf(t, func(r **sweeps.Provenance) (err error) {
+		err = forEachRun(t, func(r **sweeps.Provenance) (err error) {
 			*r, err = s.readRun(tx, number, (*r).ID)
 			return err
 		})
 	}
 	if err != nil {
-		return nil, damaged(s.f.path, fmt.Sprintf("trial %s: %v", key, err))
+		return nil, newDamagedError(s.f.path, fmt.Sprintf("trial %s: %v", key, err))
 	}
 	return t, nil
 }

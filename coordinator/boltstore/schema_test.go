@@ -26,7 +26,7 @@ func makeOld(t *testing.T, dir string, schema uint32) {
 	later := 6 // bytes at the end of a record: whether its worker was silent, an empty note, no reason, preemptions, what it ran, past attempts
 	gone := [][]byte{runsBucket}
 	if schema < 5 {
-		gone = append(gone, asideBucket)
+		gone = append(gone, cordonedBucket)
 	}
 	if schema < 4 {
 		gone = append(gone, removedBucket)

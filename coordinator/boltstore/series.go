@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	// fullBlock is how many points a full block has; such a block never changes again.
+	// fullBlockPoints is how many points a full block has; such a block never changes again.
 	// Smaller blocks compress poorly. Larger ones make each small append copy a long tail.
-	fullBlock = 1024
-	// smallBlock is the size below which the last block of a tail is encoded again,
+	fullBlockPoints = 1024
+	// smallBlockPoints is the size below which the last block of a tail is encoded again,
 	// together with appended points. A larger one is left as it is.
-	smallBlock = 128
+	smallBlockPoints = 128
 	// chunkBlocks is how many full blocks a chunk has. A page of the file holds a few
 	// chunks or a part of one; larger chunks leave less of the page empty.
 	chunkBlocks = 4
@@ -27,22 +27,22 @@ const (
 //	string   the metric's name
 //	summary  of all points                       record.go
 //	uvarint  number of full blocks, which are in chunks
-//	rest     the tail: the later points, fewer than fullBlock, in blocks
+//	rest     the tail: the later points, fewer than fullBlockPoints, in blocks
 //
 // Most series are short, and are this one record. An append to a long series rewrites no
 // more than its tail. Each block of a tail or a chunk is prefixed with its length in bytes.
 type series struct {
-	name    string
-	summary sweeps.Summary
-	full    uint32
-	tail    []byte // read-only: it may be in the file's memory map
+	name       string
+	summary    sweeps.Summary
+	fullBlocks uint32
+	tail       []byte // read-only: it may be in the file's memory map
 }
 
-func (s *series) append(b []byte) []byte {
+func (s *series) appendEncoded(b []byte) []byte {
 	b = append(b, seriesVersion)
 	b = appendString(b, s.name)
 	b = appendSummary(b, s.summary)
-	b = binary.AppendUvarint(b, uint64(s.full))
+	b = binary.AppendUvarint(b, uint64(s.fullBlocks))
 	return append(b, s.tail...)
 }
 
@@ -57,7 +57,7 @@ func decodeSeries(b []byte) (*series, error) {
 	if d.err != nil || full > 1<<32-1 {
 		return nil, errCorrupt
 	}
-	s.full, s.tail = uint32(full), d.b
+	s.fullBlocks, s.tail = uint32(full), d.b
 	return s, nil
 }
 
@@ -71,7 +71,7 @@ func splitBlocks(b []byte) ([][]byte, error) {
 	var blocks [][]byte
 	d := &decoder{b: b}
 	for len(d.b) > 0 {
-		blocks = append(blocks, d.block())
+		blocks = append(blocks, d.sizedBytes())
 	}
 	return blocks, d.err
 }
@@ -86,27 +86,27 @@ func decodeBlocks(blocks [][]byte) (points []point, err error) {
 	return points, nil
 }
 
-// blockLen returns how many points a block has.
-func blockLen(b []byte) (int, error) {
+// blockPointCount returns how many points a block has.
+func blockPointCount(b []byte) (int, error) {
 	d := &decoder{b: b}
 	d.byte()
 	n := d.uvarint()
-	if d.err != nil || n > maxBlock {
+	if d.err != nil || n > maxBlockPoints {
 		return 0, errCorrupt
 	}
 	return int(n), nil
 }
 
-// add appends points to the series. It calls seal for each block that became full,
+// addPoints appends points to the series. It calls seal for each block that became full,
 // with the block's number.
-func (s *series) add(e *blockEncoder, points []point, seal func(number uint32, block []byte) error) error {
+func (s *series) addPoints(e *blockEncoder, points []point, seal func(number uint32, block []byte) error) error {
 	blocks, err := splitBlocks(s.tail)
 	if err != nil {
 		return err
 	}
 	total, last := len(points), 0
 	for _, b := range blocks {
-		if last, err = blockLen(b); err != nil {
+		if last, err = blockPointCount(b); err != nil {
 			return err
 		}
 		total += last
@@ -115,9 +115,9 @@ func (s *series) add(e *blockEncoder, points []point, seal func(number uint32, b
 	// full block, all are encoded again.
 	keep := len(blocks)
 	switch {
-	case total >= fullBlock:
+	case total >= fullBlockPoints:
 		keep = 0
-	case keep > 0 && last < smallBlock:
+	case keep > 0 && last < smallBlockPoints:
 		keep--
 	}
 	old, err := decodeBlocks(blocks[keep:])
@@ -125,12 +125,12 @@ func (s *series) add(e *blockEncoder, points []point, seal func(number uint32, b
 		return err
 	}
 	points = append(old, points...)
-	if total >= fullBlock {
-		for ; len(points) >= fullBlock; points = points[fullBlock:] {
-			if err := seal(s.full, e.append(nil, points[:fullBlock])); err != nil {
+	if total >= fullBlockPoints {
+		for ; len(points) >= fullBlockPoints; points = points[fullBlockPoints:] {
+			if err := seal(s.fullBlocks, e.append(nil, points[:fullBlockPoints])); err != nil {
 				return err
 			}
-			s.full++
+			s.fullBlocks++
 		}
 	}
 	tail := make([]byte, 0, len(s.tail)+16*len(points))

@@ -18,17 +18,17 @@ import (
 // Most trials print little. A file for each of their streams, in two directories, would need more inodes and CPU time than
 // everything else that is recorded of such a trial. So neighbouring trials share a file for their short output:
 //
-//	logs/SWEEP/short-INDEX   the output of the trials from INDEX on, groupSize of them
+//	logs/SWEEP/short-INDEX   the output of the trials from INDEX on, trialsPerShortLogFile of them
 //
 // The file has a record for each append: the length of the rest, its CRC-32, then index, attempt, stream, time and text. A stream that gets
 // longer, or comes in many parts, moves into a file of its own. While there is such a file, it counts, and the records are left over.
 const (
-	groupSize    = 256
-	groupPrefix  = "short-"
-	maxShort     = 16 << 10 // bytes of a stream
-	maxParts     = 16       // records of a stream
-	maxGroups    = 128      // groups in memory
-	recordHeader = 8
+	trialsPerShortLogFile  = 256
+	shortLogPrefix         = "short-"
+	maxShortLogBytes       = 16 << 10 // bytes of a stream
+	maxShortLogParts       = 16       // records of a stream
+	maxCachedShortLogFiles = 128      // groups in memory
+	recordHeaderSize       = 8
 )
 
 // streamKey names a stream in its group.
@@ -40,19 +40,19 @@ type streamKey struct {
 
 // shortLog says where the output of a stream is.
 type shortLog struct {
-	size  int64
-	at    time.Time // of the last append
-	parts []logPart
+	size       int64
+	lastAppend time.Time // of the last append
+	parts      []logPart
 }
 
 // logPart is a piece of a stream in the file of its group.
 type logPart struct {
-	at   int64
-	size int32
+	offset int64
+	size   int32
 }
 
-// group is a file with short output.
-type group struct {
+// shortLogFile is a file with short output.
+type shortLogFile struct {
 	path  string
 	users int // guarded by groups.mu
 
@@ -62,54 +62,54 @@ type group struct {
 	streams map[streamKey]shortLog
 }
 
-// groups are the files that were used lately.
-type groups struct {
+// shortLogCache are the files that were used lately.
+type shortLogCache struct {
 	mu   sync.Mutex
-	open map[string]*group
+	open map[string]*shortLogFile
 }
 
-// with calls fn with the group of an attempt, which nobody else uses meanwhile.
-func (g *groups) with(dir string, ref sweeps.AttemptRef, readOnly bool, fn func(*group) error) error {
-	path := filepath.Join(dir, groupPrefix+strconv.FormatInt(ref.Index/groupSize*groupSize, 10))
+// withLockedFile calls fn with the group of an attempt, which nobody else uses meanwhile.
+func (g *shortLogCache) withLockedFile(dir string, ref sweeps.AttemptRef, readOnly bool, fn func(*shortLogFile) error) error {
+	path := filepath.Join(dir, shortLogPrefix+strconv.FormatInt(ref.Index/trialsPerShortLogFile*trialsPerShortLogFile, 10))
 	g.mu.Lock()
-	one := g.open[path]
-	if one == nil {
-		one = &group{path: path}
+	file := g.open[path]
+	if file == nil {
+		file = &shortLogFile{path: path}
 		if g.open == nil {
-			g.open = map[string]*group{}
+			g.open = map[string]*shortLogFile{}
 		}
-		g.forget()
-		g.open[path] = one
+		g.evictUnused()
+		g.open[path] = file
 	}
-	one.users++
+	file.users++
 	g.mu.Unlock()
 	defer func() {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		one.users--
+		file.users--
 	}()
-	one.mu.Lock()
-	defer one.mu.Unlock()
-	if err := one.load(readOnly); err != nil {
+	file.mu.Lock()
+	defer file.mu.Unlock()
+	if err := file.load(readOnly); err != nil {
 		return err
 	}
-	return fn(one)
+	return fn(file)
 }
 
-// forget drops groups that nobody uses, if there are too many. The caller holds mu.
-func (g *groups) forget() {
-	for path, one := range g.open {
-		if len(g.open) < maxGroups {
+// evictUnused drops groups that nobody uses, if there are too many. The caller holds mu.
+func (g *shortLogCache) evictUnused() {
+	for path, file := range g.open {
+		if len(g.open) < maxCachedShortLogFiles {
 			return
 		}
-		if one.users == 0 {
+		if file.users == 0 {
 			delete(g.open, path)
 		}
 	}
 }
 
-// drop forgets the groups of a directory.
-func (g *groups) drop(dir string) {
+// evictDir forgets the groups of a directory.
+func (g *shortLogCache) evictDir(dir string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for path := range g.open {
@@ -120,7 +120,7 @@ func (g *groups) drop(dir string) {
 }
 
 // load finds the records of the file. What a crash of the machine left behind the last valid record is cut off.
-func (g *group) load(readOnly bool) error {
+func (g *shortLogFile) load(readOnly bool) error {
 	if g.loaded {
 		return nil
 	}
@@ -130,13 +130,13 @@ func (g *group) load(readOnly bool) error {
 	}
 	g.size, g.streams = 0, map[streamKey]shortLog{}
 	for rest := content; ; {
-		key, at, text, next := readShort(rest)
+		key, at, text, next := parseShortLogRecord(rest)
 		if next == nil {
 			break
 		}
 		rest = next
 		g.size = int64(len(content) - len(rest))
-		g.note(key, at, g.size-int64(len(text)), len(text))
+		g.indexRecord(key, at, g.size-int64(len(text)), len(text))
 	}
 	if g.size < int64(len(content)) && !readOnly {
 		if err := os.Truncate(g.path, g.size); err != nil {
@@ -147,53 +147,53 @@ func (g *group) load(readOnly bool) error {
 	return nil
 }
 
-// readShort reads the first record, and returns what follows it; nil if there is no valid record.
-func readShort(b []byte) (key streamKey, at time.Time, text, next []byte) {
-	if len(b) < recordHeader || binary.LittleEndian.Uint32(b) == 0 || uint64(len(b)-recordHeader) < uint64(binary.LittleEndian.Uint32(b)) {
+// parseShortLogRecord reads the first record, and returns what follows it; nil if there is no valid record.
+func parseShortLogRecord(b []byte) (key streamKey, at time.Time, text, next []byte) {
+	if len(b) < recordHeaderSize || binary.LittleEndian.Uint32(b) == 0 || uint64(len(b)-recordHeaderSize) < uint64(binary.LittleEndian.Uint32(b)) {
 		return key, at, nil, nil
 	}
-	end := recordHeader + int(binary.LittleEndian.Uint32(b))
-	if crc32.ChecksumIEEE(b[recordHeader:end]) != binary.LittleEndian.Uint32(b[4:]) {
+	end := recordHeaderSize + int(binary.LittleEndian.Uint32(b))
+	if crc32.ChecksumIEEE(b[recordHeaderSize:end]) != binary.LittleEndian.Uint32(b[4:]) {
 		return key, at, nil, nil
 	}
-	c := cursor(b[recordHeader:end])
+	c := cursor(b[recordHeaderSize:end])
 	index, c := c.uvarint()
 	attempt, c := c.uvarint()
-	stream, c := c.block()
+	stream, c := c.sizedBytes()
 	at, c = c.time()
 	return streamKey{int64(index), int(attempt), string(stream)}, at, c, b[end:]
 }
 
-func (g *group) note(key streamKey, at time.Time, from int64, size int) {
+func (g *shortLogFile) indexRecord(key streamKey, at time.Time, from int64, size int) {
 	l := g.streams[key]
 	l.size += int64(size)
-	l.at = at
+	l.lastAppend = at
 	l.parts = append(l.parts, logPart{from, int32(size)})
 	g.streams[key] = l
 }
 
 // append adds data to a stream, as logStore.Append does. If the stream needs a file of its own, append returns all of its text instead.
-func (g *group) append(key streamKey, offset int64, data []byte) (next int64, all []byte, err error) {
+func (g *shortLogFile) append(key streamKey, offset int64, data []byte) (next int64, all []byte, err error) {
 	l := g.streams[key]
 	if offset < 0 || offset > l.size || offset+int64(len(data)) <= l.size {
 		return l.size, nil, nil
 	}
 	text := data[l.size-offset:]
-	if l.size+int64(len(text)) > maxShort || len(l.parts) == maxParts {
-		before, err := g.read(key, 0, maxShort)
+	if l.size+int64(len(text)) > maxShortLogBytes || len(l.parts) == maxShortLogParts {
+		before, err := g.read(key, 0, maxShortLogBytes)
 		return 0, append(before, text...), err
 	}
-	err = g.write(key, text, time.Now())
+	err = g.writeRecord(key, text, time.Now())
 	return g.streams[key].size, nil, err
 }
 
-// write adds a record.
-func (g *group) write(key streamKey, text []byte, now time.Time) error {
-	record := make([]byte, recordHeader, recordHeader+len(text)+48)
+// writeRecord adds a record.
+func (g *shortLogFile) writeRecord(key streamKey, text []byte, now time.Time) error {
+	record := make([]byte, recordHeaderSize, recordHeaderSize+len(text)+48)
 	record = binary.AppendUvarint(binary.AppendUvarint(record, uint64(key.index)), uint64(key.attempt))
 	record = append(appendTime(appendString(record, key.stream), now), text...)
-	binary.LittleEndian.PutUint32(record, uint32(len(record)-recordHeader))
-	binary.LittleEndian.PutUint32(record[4:], crc32.ChecksumIEEE(record[recordHeader:]))
+	binary.LittleEndian.PutUint32(record, uint32(len(record)-recordHeaderSize))
+	binary.LittleEndian.PutUint32(record[4:], crc32.ChecksumIEEE(record[recordHeaderSize:]))
 	f, err := os.OpenFile(g.path, os.O_WRONLY|os.O_CREATE, 0o644)
 	if errors.Is(err, fs.ErrNotExist) {
 		if err := os.MkdirAll(filepath.Dir(g.path), 0o755); err != nil {
@@ -209,12 +209,12 @@ func (g *group) write(key streamKey, text []byte, now time.Time) error {
 		return storageError("write", g.path, err)
 	}
 	g.size += int64(len(record))
-	g.note(key, now, g.size-int64(len(text)), len(text))
+	g.indexRecord(key, now, g.size-int64(len(text)), len(text))
 	return nil
 }
 
 // read returns up to limit bytes of a stream from the offset on.
-func (g *group) read(key streamKey, offset int64, limit int) ([]byte, error) {
+func (g *shortLogFile) read(key streamKey, offset int64, limit int) ([]byte, error) {
 	l := g.streams[key]
 	n := min(int64(limit), l.size-offset)
 	if n <= 0 {
@@ -228,16 +228,16 @@ func (g *group) read(key streamKey, offset int64, limit int) ([]byte, error) {
 	text := make([]byte, 0, l.size)
 	for _, p := range l.parts {
 		text = text[:len(text)+int(p.size)]
-		if _, err := f.ReadAt(text[len(text)-int(p.size):], p.at); err != nil && !errors.Is(err, io.EOF) {
+		if _, err := f.ReadAt(text[len(text)-int(p.size):], p.offset); err != nil && !errors.Is(err, io.EOF) {
 			return nil, storageError("read", g.path, err)
 		}
 	}
 	return text[offset : offset+n], nil
 }
 
-// addShort adds the files with short output to a backup, without the output of attempts that the backup does not know.
-func addShort(add func(name string, f *os.File) error, home string, known attempts) error {
-	list, err := filepath.Glob(filepath.Join(home, "logs", "*", groupPrefix+"*"))
+// backUpShortLogs adds the files with short output to a backup, without the output of attempts that the backup does not know.
+func backUpShortLogs(add func(name string, f *os.File) error, home string, known attemptCounts) error {
+	list, err := filepath.Glob(filepath.Join(home, "logs", "*", shortLogPrefix+"*"))
 	for _, path := range list {
 		content, e := os.ReadFile(path)
 		if errors.Is(e, fs.ErrNotExist) {
@@ -247,26 +247,26 @@ func addShort(add func(name string, f *os.File) error, home string, known attemp
 			return storageError("read", path, e)
 		}
 		kept := content[:0]
-		folder := filepath.Join("logs", filepath.Base(filepath.Dir(path)))
+		dir := filepath.Join("logs", filepath.Base(filepath.Dir(path)))
 		for rest := content; ; {
-			key, _, _, next := readShort(rest)
+			key, _, _, next := parseShortLogRecord(rest)
 			if next == nil {
 				break
 			}
-			if key.attempt <= known[filepath.Join(folder, strconv.FormatInt(key.index, 10))] {
+			if key.attempt <= known[filepath.Join(dir, strconv.FormatInt(key.index, 10))] {
 				kept = append(kept, rest[:len(rest)-len(next)]...)
 			}
 			rest = next
 		}
-		if err := addContent(add, home, filepath.Join(folder, filepath.Base(path)), kept); err != nil {
+		if err := backUpContent(add, home, filepath.Join(dir, filepath.Base(path)), kept); err != nil {
 			return err
 		}
 	}
 	return err
 }
 
-// addContent adds a file that has a content to a backup.
-func addContent(add func(name string, f *os.File) error, home, name string, content []byte) error {
+// backUpContent adds a file that has a content to a backup.
+func backUpContent(add func(name string, f *os.File) error, home, name string, content []byte) error {
 	f, err := os.CreateTemp(home, "backup-*.tmp")
 	if err != nil {
 		return storageError("write", filepath.Join(home, "backup-*.tmp"), err)

@@ -42,7 +42,7 @@ func TestShortOutputSharesFiles(t *testing.T) {
 	for i := range int64(trials) {
 		say(i, 0, fmt.Sprintf("trial %d begins\n", i))
 	}
-	if n := filesIn(t, filepath.Join(home, "logs")); n > trials/groupSize+3 {
+	if n := filesIn(t, filepath.Join(home, "logs")); n > trials/trialsPerShortLogFile+3 {
 		t.Errorf("the output of %d trials takes %d files and folders", trials, n)
 	}
 	if err := s.Close(); err != nil {
@@ -57,7 +57,7 @@ func TestShortOutputSharesFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = openHome(t, home, quick)
-	long := strings.Repeat("x", 2*maxShort)
+	long := strings.Repeat("x", 2*maxShortLogBytes)
 	first := len("trial 300 begins\n")
 	say(300, first, "and goes on\n")
 	say(301, first, long)
@@ -116,7 +116,7 @@ func TestShorten(t *testing.T) {
 		t.Error("it was not shortened yet")
 	}
 	before, err := s.Logs.Size(t.Context())
-	for _, want := range []int64{int64(len(long)) - 2*shortEnd, 0} { // the second time there is nothing to do
+	for _, want := range []int64{int64(len(long)) - 2*keptBytesPerEnd, 0} { // the second time there is nothing to do
 		if freed, e := s.Logs.Shorten("s1", func(index int64) bool { return index == 1 }); errors.Join(err, e) != nil || freed != want {
 			t.Fatalf("freed %d bytes, %v, want %d", freed, errors.Join(err, e), want)
 		}

@@ -24,9 +24,9 @@ var (
 	textUsesBucket = []byte("text_uses")
 )
 
-// programRecord is a [sweeps.SourceText] with the key of each file's text. The store computes the keys, because a client's digests could
+// sourceTextRecord is a [sweeps.SourceText] with the key of each file's text. The store computes the keys, because a client's digests could
 // name the text of another sweep.
-type programRecord struct {
+type sourceTextRecord struct {
 	sweeps.SourceText
 	Keys [][]byte `json:"keys"`
 }
@@ -34,7 +34,7 @@ type programRecord struct {
 // PutSourceText implements coordinator.Store.
 func (s *stateStore) PutSourceText(id sweeps.SweepID, text sweeps.SourceText) error {
 	return s.update(func(tx *bbolt.Tx) error {
-		if numberOf(tx.Bucket(sweepIDsBucket), id) == 0 {
+		if sweepNumberOf(tx.Bucket(sweepIDsBucket), id) == 0 {
 			return nil
 		}
 		return putSourceText(tx, id, text)
@@ -47,11 +47,11 @@ func putSourceText(tx *bbolt.Tx, id sweeps.SweepID, text sweeps.SourceText) erro
 			return err
 		}
 	}
-	name := programKey(id, text.ID)
-	if err := deleteProgram(tx, name); err != nil {
+	name := sourceTextKey(id, text.ID)
+	if err := deleteSourceText(tx, name); err != nil {
 		return err
 	}
-	record, texts := programRecord{SourceText: text}, tx.Bucket(textsBucket)
+	record, texts := sourceTextRecord{SourceText: text}, tx.Bucket(textsBucket)
 	for _, f := range text.Files {
 		key := sha256.Sum256([]byte(f.Text))
 		record.Keys = append(record.Keys, key[:])
@@ -60,7 +60,7 @@ func putSourceText(tx *bbolt.Tx, id sweeps.SweepID, text sweeps.SourceText) erro
 				return err
 			}
 		}
-		if err := flag(tx.Bucket(textUsesBucket), slices.Concat(key[:], name), true); err != nil {
+		if err := setMembership(tx.Bucket(textUsesBucket), slices.Concat(key[:], name), true); err != nil {
 			return err
 		}
 	}
@@ -71,13 +71,13 @@ func putSourceText(tx *bbolt.Tx, id sweeps.SweepID, text sweeps.SourceText) erro
 	return tx.Bucket(programsBucket).Put(name, encoded)
 }
 
-// programKey returns the key of one of a sweep's records. Released versions have only one, without an ID.
-func programKey(id sweeps.SweepID, textID string) []byte {
+// sourceTextKey returns the key of one of a sweep's records. Released versions have only one, without an ID.
+func sourceTextKey(id sweeps.SweepID, textID string) []byte {
 	return []byte(strings.TrimSuffix(string(id)+"/"+textID, "/"))
 }
 
-// programKeys returns the keys of all records of a sweep.
-func programKeys(tx *bbolt.Tx, id sweeps.SweepID) (keys [][]byte) {
+// sourceTextKeys returns the keys of all records of a sweep.
+func sourceTextKeys(tx *bbolt.Tx, id sweeps.SweepID) (keys [][]byte) {
 	programs := tx.Bucket(programsBucket)
 	if programs == nil {
 		return nil
@@ -85,13 +85,13 @@ func programKeys(tx *bbolt.Tx, id sweeps.SweepID) (keys [][]byte) {
 	if programs.Get([]byte(id)) != nil {
 		keys = [][]byte{[]byte(id)}
 	}
-	return append(keys, keysOf(programs, []byte(id+"/"), math.MaxInt)...)
+	return append(keys, keysWithPrefix(programs, []byte(id+"/"), math.MaxInt)...)
 }
 
-// deleteProgram deletes a record, and the texts that no other one has.
-func deleteProgram(tx *bbolt.Tx, name []byte) error {
+// deleteSourceText deletes a record, and the texts that no other one has.
+func deleteSourceText(tx *bbolt.Tx, name []byte) error {
 	programs, uses := tx.Bucket(programsBucket), tx.Bucket(textUsesBucket)
-	record, _ := readProgram(tx, name) // a damaged record must not keep its sweep from being removed
+	record, _ := readSourceTextRecord(tx, name) // a damaged record must not keep its sweep from being removed
 	for _, key := range record.Keys {
 		err := uses.Delete(slices.Concat(key, name))
 		if other, _ := uses.Cursor().Seek(key); !bytes.HasPrefix(other, key) {
@@ -104,7 +104,7 @@ func deleteProgram(tx *bbolt.Tx, name []byte) error {
 	return programs.Delete(name)
 }
 
-func readProgram(tx *bbolt.Tx, name []byte) (record programRecord, err error) {
+func readSourceTextRecord(tx *bbolt.Tx, name []byte) (record sourceTextRecord, err error) {
 	if programs := tx.Bucket(programsBucket); programs != nil {
 		if encoded := programs.Get(name); encoded != nil {
 			err = json.Unmarshal(encoded, &record)
@@ -119,9 +119,9 @@ func readProgram(tx *bbolt.Tx, name []byte) (record programRecord, err error) {
 // SourceText implements coordinator.Store.
 func (s *stateStore) SourceText(id sweeps.SweepID, textID string) (text sweeps.SourceText, err error) {
 	err = s.f.view(func(tx *bbolt.Tx) error {
-		record, err := readProgram(tx, programKey(id, textID))
+		record, err := readSourceTextRecord(tx, sourceTextKey(id, textID))
 		if err != nil {
-			return damaged(s.f.path, fmt.Sprintf("the source text of sweep %s: %v", id, err))
+			return newDamagedError(s.f.path, fmt.Sprintf("the source text of sweep %s: %v", id, err))
 		}
 		text = record.SourceText
 		for i, key := range record.Keys {
@@ -133,9 +133,9 @@ func (s *stateStore) SourceText(id sweeps.SweepID, textID string) (text sweeps.S
 }
 
 // copySourceText brings the source texts of a saved sweep back.
-func (v *saved) copySourceText(home *stateStore) error {
+func (v *archivedSweep) copySourceText(home *stateStore) error {
 	var keys [][]byte
-	if err := v.state.view(func(tx *bbolt.Tx) error { keys = programKeys(tx, v.sweep.ID); return nil }); err != nil {
+	if err := v.state.view(func(tx *bbolt.Tx) error { keys = sourceTextKeys(tx, v.sweep.ID); return nil }); err != nil {
 		return err
 	}
 	for _, key := range keys {
@@ -150,9 +150,9 @@ func (v *saved) copySourceText(home *stateStore) error {
 	return nil
 }
 
-// eraseFreePages overwrites deleted records, which would otherwise stay in the file and in its backups. A page that a reader may still see is
+// eraseFreePages overwrites deleted records, which would otherwise stay in the file and in its backups. A page that a reader may still see found
 // listed as free too, so it waits briefly for a moment without readers. Those that begin during a write transaction see no free page.
-func (f *file) eraseFreePages() {
+func (f *boltFile) eraseFreePages() {
 	for range 100 {
 		hasReaders := false
 		_ = f.update(func(tx *bbolt.Tx) error { // the records are deleted in any case, and a full disk must not prevent that

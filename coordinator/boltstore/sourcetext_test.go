@@ -24,8 +24,8 @@ func TestSweepsShareSourceTextUntilTheLastIsDeleted(t *testing.T) {
 		{func(tx *bbolt.Tx) error {
 			return errors.Join(putSourceText(tx, "a", text), putSourceText(tx, "b", text))
 		}, 1},
-		{func(tx *bbolt.Tx) error { return deleteProgram(tx, []byte("a")) }, 1},
-		{func(tx *bbolt.Tx) error { return deleteProgram(tx, []byte("b")) }, 0},
+		{func(tx *bbolt.Tx) error { return deleteSourceText(tx, []byte("a")) }, 1},
+		{func(tx *bbolt.Tx) error { return deleteSourceText(tx, []byte("b")) }, 0},
 	} {
 		texts := 0
 		err := errors.Join(db.Update(step.do), db.View(func(tx *bbolt.Tx) error { texts = tx.Bucket(textsBucket).Stats().KeyN; return nil }))

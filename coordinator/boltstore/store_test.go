@@ -88,6 +88,6 @@ func TestCheckpoints(t *testing.T) {
 
 func TestArtifacts(t *testing.T) {
 	storetest.TestArtifactStore(t, func(_ *testing.T, dir string) files.ArtifactStore {
-		return &artifactStore{root: filepath.Join(dir, artifactFolder)}
+		return &artifactStore{root: filepath.Join(dir, artifactDir)}
 	})
 }

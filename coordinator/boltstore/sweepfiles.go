@@ -38,7 +38,7 @@ func (s *stateStore) SweepFiles() (list []sweeps.SweepFiles, err error) {
 		return bucket.ForEach(func(k, v []byte) error {
 			var f sweeps.SweepFiles
 			if err := json.Unmarshal(v, &f); err != nil {
-				return damaged(s.f.path, fmt.Sprintf("the record of the files of sweep %s: %v", k, err))
+				return newDamagedError(s.f.path, fmt.Sprintf("the record of the files of sweep %s: %v", k, err))
 			}
 			list = append(list, f)
 			return nil
@@ -48,10 +48,10 @@ func (s *stateStore) SweepFiles() (list []sweeps.SweepFiles, err error) {
 }
 
 // BestEpochs implements files.Saved.
-func (v *saved) BestEpochs() ([]sweeps.KeptCheckpoint, error) {
+func (v *archivedSweep) BestEpochs() ([]sweeps.KeptCheckpoint, error) {
 	list, err := (&stateStore{f: v.state}).SweepFiles()
 	if err != nil {
-		return nil, inBackup(err)
+		return nil, rewordAsBackupDamage(err)
 	}
 	for _, f := range list {
 		if f.Sweep == v.sweep.ID {

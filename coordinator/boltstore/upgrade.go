@@ -27,18 +27,18 @@ var (
 	versionKey = []byte("version") // of the swath that brought the file to its schema
 )
 
-// init makes the buckets of a new file.
-func (l layout) init(tx *bbolt.Tx) error {
+// createBuckets makes the buckets of a new file.
+func (l layout) createBuckets(tx *bbolt.Tx) error {
 	for _, name := range append([][]byte{metaBucket}, l.buckets...) {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return fmt.Errorf("bucket %s: %w", name, err)
 		}
 	}
-	return l.stamp(tx, l.schema)
+	return l.writeSchemaVersion(tx, l.schema)
 }
 
-// stamp stores the schema, and the version of swath that wrote it.
-func (l layout) stamp(tx *bbolt.Tx, schema uint32) error {
+// writeSchemaVersion stores the schema, and the version of swath that wrote it.
+func (l layout) writeSchemaVersion(tx *bbolt.Tx, schema uint32) error {
 	meta := tx.Bucket(metaBucket)
 	if err := meta.Put(schemaKey, binary.BigEndian.AppendUint32(nil, schema)); err != nil {
 		return err
@@ -47,13 +47,13 @@ func (l layout) stamp(tx *bbolt.Tx, schema uint32) error {
 }
 
 // migrate upgrades the file to the layout's schema, unless it is opened read-only. It refuses a file with a newer schema.
-func (f *file) migrate(l layout, readOnly bool) error {
+func (f *boltFile) migrate(l layout, readOnly bool) error {
 	var schema uint32
 	var writer string
 	err := f.view(func(tx *bbolt.Tx) error {
 		meta := tx.Bucket(metaBucket)
 		if meta == nil || len(meta.Get(schemaKey)) != 4 {
-			return damaged(f.path, "it is not a swath database")
+			return newDamagedError(f.path, "it is not a swath database")
 		}
 		schema = binary.BigEndian.Uint32(meta.Get(schemaKey))
 		writer = string(meta.Get(versionKey))
@@ -74,13 +74,13 @@ func (f *file) migrate(l layout, readOnly bool) error {
 		for v := schema; v < l.schema; v++ {
 			up := l.upgrades[v]
 			if up == nil {
-				return damaged(f.path, fmt.Sprintf("unknown schema %d", v))
+				return newDamagedError(f.path, fmt.Sprintf("unknown schema %d", v))
 			}
 			if err := up(tx); err != nil {
 				return fmt.Errorf("upgrade from schema %d: %w", v, err)
 			}
 		}
-		return l.stamp(tx, l.schema)
+		return l.writeSchemaVersion(tx, l.schema)
 	})
 }
 

@@ -20,7 +20,7 @@ func TestWriteErrorLastsUntilThatStoreIsWritten(t *testing.T) {
 	dir := t.TempDir()
 	s := openHome(t, dir, Options{NoSync: true})
 	ref := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s1"}, Attempt: 1}
-	update := func(f *file, result error) error { return f.update(func(*bbolt.Tx) error { return result }) }
+	update := func(f *boltFile, result error) error { return f.update(func(*bbolt.Tx) error { return result }) }
 	for name, write := range map[string]func() error{
 		"logs":        func() error { _, err := s.Logs.Append(ref, "stdout", 0, []byte("a")); return err },
 		"checkpoints": func() error { return s.Blobs.Append(fmt.Sprintf("%064d", 0), 0, []byte("a")) },
@@ -57,7 +57,7 @@ func TestCheckpointStaysOpenOnlyWhileItArrives(t *testing.T) {
 		"completed": func(c *blobStore) error { return c.Complete(digest) },
 		"removed":   func(c *blobStore) error { return c.Remove(digest) },
 		"closed":    func(c *blobStore) error { c.close(); return nil },
-		"abandoned": func(*blobStore) error { time.Sleep(2 * partIdle); synctest.Wait(); return nil },
+		"abandoned": func(*blobStore) error { time.Sleep(2 * partIdleTimeout); synctest.Wait(); return nil },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := &blobStore{root: t.TempDir()}

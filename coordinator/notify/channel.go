@@ -26,8 +26,8 @@ type Message struct {
 
 // Channel delivers messages: a URL or a shell command.
 type Channel struct {
-	kind   string // of the service behind the URL; empty for a command
-	target string
+	service string // of the service behind the URL; empty for a command
+	target  string
 }
 
 // The services whose messages have a form of their own. Slack's form is also that of Mattermost, Rocket.Chat and others.
@@ -59,15 +59,15 @@ func ParseChannel(target string) (Channel, error) {
 	}
 	switch kind {
 	case "":
-		kind = serviceAt(u.Hostname())
+		kind = detectService(u.Hostname())
 	case slack, discord, teams, ntfy:
 	default:
 		return Channel{}, fmt.Errorf("unknown service %q before the URL: expected %s, %s, %s or %s", kind, slack, discord, teams, ntfy)
 	}
-	return Channel{kind: kind, target: u.String()}, nil
+	return Channel{service: kind, target: u.String()}, nil
 }
 
-func serviceAt(host string) string {
+func detectService(host string) string {
 	switch {
 	case strings.HasSuffix(host, "discord.com"), strings.HasSuffix(host, "discordapp.com"):
 		return discord
@@ -81,12 +81,12 @@ func serviceAt(host string) string {
 
 // The longest time that a webhook and a command may take.
 const (
-	hookTime    = 15 * time.Second
-	commandTime = time.Minute
+	webhookTimeout = 15 * time.Second
+	commandTimeout = time.Minute
 )
 
-// client follows only redirects that keep the message. After most of them a client has to ask for a page instead, which answers 200.
-var client = &http.Client{CheckRedirect: func(r *http.Request, via []*http.Request) error {
+// webhookClient follows only redirects that keep the message. After most of them a client has to ask for a page instead, which answers 200.
+var webhookClient = &http.Client{CheckRedirect: func(r *http.Request, via []*http.Request) error {
 	if r.Method != http.MethodPost {
 		return fmt.Errorf("it redirects to %s://%s, where the message would be lost\nhint: use that scheme and host in the URL", r.URL.Scheme, r.URL.Host)
 	}
@@ -98,46 +98,46 @@ var client = &http.Client{CheckRedirect: func(r *http.Request, via []*http.Reque
 
 // Send delivers a message once.
 func (c Channel) Send(ctx context.Context, m Message) error {
-	if c.kind == "" {
-		return c.run(ctx, m)
+	if c.service == "" {
+		return c.runCommand(ctx, m)
 	}
-	ctx, cancel := context.WithTimeout(ctx, hookTime)
+	ctx, cancel := context.WithTimeout(ctx, webhookTimeout)
 	defer cancel()
-	kind, body := c.body(m)
+	mediaType, body := c.webhookBody(m)
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.target, bytes.NewReader(body))
 	if err != nil {
 		return errors.New("the URL is malformed")
 	}
-	r.Header.Set("Content-Type", kind)
-	answer, err := client.Do(r)
+	r.Header.Set("Content-Type", mediaType)
+	response, err := webhookClient.Do(r)
 	if err != nil {
-		var at *url.Error
-		if errors.As(err, &at) {
-			err = at.Err // the URL may be a secret
+		var urlErr *url.Error
+		if errors.As(err, &urlErr) {
+			err = urlErr.Err // the URL may be a secret
 		}
 		return fmt.Errorf("cannot reach the webhook: %w", err)
 	}
-	defer func() { _ = answer.Body.Close() }() // it was read as far as needed
-	if answer.StatusCode/100 != 2 {
-		said, _ := io.ReadAll(io.LimitReader(answer.Body, 300)) // the status counts, too
-		return fmt.Errorf("the webhook returned %s: %s", answer.Status, strings.TrimSpace(string(said)))
+	defer func() { _ = response.Body.Close() }() // it was read as far as needed
+	if response.StatusCode/100 != 2 {
+		reply, _ := io.ReadAll(io.LimitReader(response.Body, 300)) // the status counts, too
+		return fmt.Errorf("the webhook returned %s: %s", response.Status, strings.TrimSpace(string(reply)))
 	}
 	return nil
 }
 
-// body returns the message in the service's form, and the form's media type. The text is plain text in every service: a
+// webhookBody returns the message in the service's form, and the form's media type. The text is plain text in every service: a
 // sweep's name calls nobody, and no part of it is a link.
-func (c Channel) body(m Message) (mediaType string, body []byte) {
+func (c Channel) webhookBody(m Message) (mediaType string, body []byte) {
 	const asJSON = "application/json"
-	var x any
-	switch c.kind {
+	var payload any
+	switch c.service {
 	case ntfy:
 		return "text/plain; charset=utf-8", []byte(m.Text)
 	case discord:
-		const most = 1900 // characters
+		const maxLength = 1900 // characters
 		text := []rune(m.Text)
-		x = map[string]any{
-			"content":          "```\n" + strings.ReplaceAll(string(text[:min(len(text), most)]), "```", "'''") + "\n```",
+		payload = map[string]any{
+			"content":          "```\n" + strings.ReplaceAll(string(text[:min(len(text), maxLength)]), "```", "'''") + "\n```",
 			"allowed_mentions": map[string]any{"parse": []string{}},
 		}
 	case teams:
@@ -146,26 +146,26 @@ func (c Channel) body(m Message) (mediaType string, body []byte) {
 			run := map[string]any{"type": "TextRun", "text": strings.TrimRight(line, "\n")}
 			lines = append(lines, map[string]any{"type": "RichTextBlock", "spacing": "None", "inlines": []any{run}})
 		}
-		x = map[string]any{"type": "message", "attachments": []any{map[string]any{
+		payload = map[string]any{"type": "message", "attachments": []any{map[string]any{
 			"contentType": "application/vnd.microsoft.card.adaptive",
 			"content":     map[string]any{"type": "AdaptiveCard", "version": "1.2", "body": lines},
 		}}}
 	default:
 		text := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "```", "'''").Replace(m.Text)
-		x = map[string]any{
+		payload = map[string]any{
 			"text": "```\n" + text + "\n```",
 			// For programs of one's own behind the URL.
 			"event": m.Event, "sweep": m.Sweep, "state": m.State, "by": m.By,
 		}
 	}
-	body, err := json.Marshal(x)
+	body, err := json.Marshal(payload)
 	if err != nil {
 		panic(err) // texts and lists always have a JSON form
 	}
 	return asJSON, body
 }
 
-// run runs the channel's shell command.
+// runCommand runs the channel's shell command.
 //
 // # Notification commands
 //
@@ -177,8 +177,8 @@ func (c Channel) body(m Message) (mediaType string, body []byte) {
 //	SWATH_NEWS_BY     The user who submitted the sweep, if known.
 //	SWATH_NEWS_TITLE  The first line of the message.
 //	SWATH_NEWS_TEXT   The whole message.
-func (c Channel) run(ctx context.Context, m Message) error {
-	ctx, cancel := context.WithTimeout(ctx, commandTime)
+func (c Channel) runCommand(ctx context.Context, m Message) error {
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "sh", "-c", c.target)
 	cmd.WaitDelay = time.Second // a process in the background may hold the output open

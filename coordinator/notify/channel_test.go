@@ -20,8 +20,8 @@ func TestServicesAreKnownByTheirHost(t *testing.T) {
 		"curl -d @- https://example.org/x":                      "",
 	} {
 		c, err := ParseChannel(target)
-		if err != nil || c.kind != want {
-			t.Errorf("%s is %q (%v), want %q", target, c.kind, err, want)
+		if err != nil || c.service != want {
+			t.Errorf("%s is %q (%v), want %q", target, c.service, err, want)
 		}
 	}
 	for _, target := range []string{"", "slak+https://a.b/secret", "https:///secret"} {
@@ -40,7 +40,7 @@ func TestTextsStayText(t *testing.T) {
 		teams:   `{"text":"sweep \u003c!channel\u003e @everyone ` + "```x```" + ` \u0026 *b*","type":"TextRun"}`,
 		ntfy:    m.Text,
 	} {
-		if _, body := (Channel{kind: kind, target: "x"}).body(m); !strings.Contains(string(body), want) {
+		if _, body := (Channel{service: kind, target: "x"}).webhookBody(m); !strings.Contains(string(body), want) {
 			t.Errorf("%s gets\n%s\nwant\n%s", kind, body, want)
 		}
 	}

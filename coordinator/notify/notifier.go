@@ -23,11 +23,11 @@ type Notifier struct {
 	log         *slog.Logger
 	coordinator *coordinator.Coordinator
 
-	stopWatching context.CancelFunc // cancels the watches of sweeps
-	sweeps       sync.WaitGroup     // a goroutine for each watched sweep
-	mu           sync.Mutex
-	known        map[sweeps.SweepID]bool      // the watched sweeps
-	ended        map[sweeps.SweepID]time.Time // the end times that were already notified
+	stopWatching  context.CancelFunc // cancels the watches of sweeps
+	sweeps        sync.WaitGroup     // a goroutine for each watched sweep
+	mu            sync.Mutex
+	watchedSweeps map[sweeps.SweepID]bool      // the watched sweeps
+	notifiedEnds  map[sweeps.SweepID]time.Time // the end times that were already notified
 
 	sendCtx     context.Context // done when deliveries must no longer be retried
 	stopSending context.CancelFunc
@@ -36,7 +36,7 @@ type Notifier struct {
 
 // New returns a Notifier for the given channels, which are keyed by name.
 func New(channels map[string]Channel, log *slog.Logger) *Notifier {
-	return &Notifier{channels: channels, log: log, known: map[sweeps.SweepID]bool{}, ended: map[sweeps.SweepID]time.Time{}}
+	return &Notifier{channels: channels, log: log, watchedSweeps: map[sweeps.SweepID]bool{}, notifiedEnds: map[sweeps.SweepID]time.Time{}}
 }
 
 // Follow starts watching the coordinator's sweeps.
@@ -49,30 +49,30 @@ func (n *Notifier) Follow(c *coordinator.Coordinator) {
 		c.Follow(ctx, func(sw *sweeps.Sweep) {
 			n.mu.Lock()
 			defer n.mu.Unlock()
-			if !n.known[sw.ID] && bytes.Contains(sw.Source, []byte("notify")) {
-				n.known[sw.ID] = true
-				n.sweeps.Go(func() { n.watch(ctx, sw) })
+			if !n.watchedSweeps[sw.ID] && bytes.Contains(sw.Source, []byte("notify")) {
+				n.watchedSweeps[sw.ID] = true
+				n.sweeps.Go(func() { n.watchSweep(ctx, sw) })
 			}
 		})
 	})
 }
 
-// closeTime is how long Close waits for messages that are on their way.
-const closeTime = 10 * time.Second
+// closeTimeout is how long Close waits for messages that are on their way.
+const closeTimeout = 10 * time.Second
 
-// Close stops the Notifier, and waits up to closeTime for pending notifications. Call it before the coordinator stops.
+// Close stops the Notifier, and waits up to closeTimeout for pending notifications. Call it before the coordinator stops.
 func (n *Notifier) Close() {
 	n.stopWatching()
 	n.sweeps.Wait()
-	late := time.AfterFunc(closeTime, n.stopSending)
+	late := time.AfterFunc(closeTimeout, n.stopSending)
 	n.messages.Wait()
 	late.Stop()
 	n.stopSending()
 }
 
-// watch sends the notifications of a sweep until the sweep ends. before is the sweep's record when the Notifier first saw it.
-func (n *Notifier) watch(ctx context.Context, before *sweeps.Sweep) {
-	last, best := before, leader{seen: time.Now(), trial: -1}
+// watchSweep sends the notifications of a sweep until the sweep ends. before is the sweep's record when the Notifier first saw it.
+func (n *Notifier) watchSweep(ctx context.Context, before *sweeps.Sweep) {
+	last, best := before, bestTrial{checkedAt: time.Now(), trial: -1}
 	for {
 		err := n.coordinator.Watch(ctx, string(before.ID), func(p *sweeps.Progress) error {
 			n.notifyChanges(last, p.Sweep)
@@ -80,8 +80,8 @@ func (n *Notifier) watch(ctx context.Context, before *sweeps.Sweep) {
 			last = p.Sweep
 			return nil
 		})
-		now, gone := n.coordinator.Record(before.ID)
-		if gone != nil { // the sweep was removed
+		now, recordErr := n.coordinator.Record(before.ID)
+		if recordErr != nil { // the sweep was removed
 			now = last
 		}
 		n.notifyChanges(last, now) // the last change may have come with the end of ctx
@@ -89,7 +89,7 @@ func (n *Notifier) watch(ctx context.Context, before *sweeps.Sweep) {
 		n.mu.Lock()
 		over := ctx.Err() != nil || err != nil || now.State.Terminal()
 		if over {
-			delete(n.known, before.ID)
+			delete(n.watchedSweeps, before.ID)
 		}
 		n.mu.Unlock()
 		if over {
@@ -106,7 +106,7 @@ func (n *Notifier) notifyChanges(before, now *sweeps.Sweep) {
 	if !paused && !failed && !over {
 		return
 	}
-	if now.State.Terminal() && n.endNotified(now) { // an older record may arrive after the end
+	if now.State.Terminal() && n.checkAndMarkEndNotified(now) { // an older record may arrive after the end
 		return
 	}
 	file, _, err := spec.ReadSweep(now)
@@ -120,54 +120,54 @@ func (n *Notifier) notifyChanges(before, now *sweeps.Sweep) {
 	case paused:
 		m.Event, m.Text = "paused", fmt.Sprintf("sweep %s is paused: %s", now.Name, now.Reason)
 	default:
-		m.Event, m.Text = "failed", fmt.Sprintf("a trial of sweep %s has failed%s\nFurther failures are not reported. See `swath status %s`", now.Name, n.failure(now), now.Name)
+		m.Event, m.Text = "failed", fmt.Sprintf("a trial of sweep %s has failed%s\nFurther failures are not reported. See `swath status %s`", now.Name, n.describeFirstFailure(now), now.Name)
 	}
-	n.notify(file.Notify, m)
+	n.sendInBackground(file.Notify, m)
 }
 
-// endNotified reports whether the sweep's end was already notified, and records that it now is.
-func (n *Notifier) endNotified(sw *sweeps.Sweep) bool {
+// checkAndMarkEndNotified reports whether the sweep's end was already notified, and records that it now is.
+func (n *Notifier) checkAndMarkEndNotified(sw *sweeps.Sweep) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	known := n.ended[sw.ID].Equal(sw.Ended)
-	n.ended[sw.ID] = sw.Ended
+	known := n.notifiedEnds[sw.ID].Equal(sw.Ended)
+	n.notifiedEnds[sw.ID] = sw.Ended
 	return known
 }
 
-// betterEvery is the minimum time between notifications of a new best trial. Early in a search, nearly every trial is a new best.
-var betterEvery = time.Hour // other in tests
+// newBestInterval is the minimum time between notifications of a new best trial. Early in a search, nearly every trial is a new best.
+var newBestInterval = time.Hour // other in tests
 
-// leader is the best trial of a sweep at the last check.
-type leader struct {
-	seen  time.Time
-	trial int64 // its index; -1 if there was none
+// bestTrial is the best trial of a sweep at the last check.
+type bestTrial struct {
+	checkedAt time.Time
+	trial     int64 // its index; -1 if there was none
 }
 
 // notifyNewBest sends a notification if a running sweep has a new best trial.
-func (n *Notifier) notifyNewBest(sw *sweeps.Sweep, best *leader) {
-	if sw.State != sweeps.SweepRunning || time.Since(best.seen) < betterEvery {
+func (n *Notifier) notifyNewBest(sw *sweeps.Sweep, best *bestTrial) {
+	if sw.State != sweeps.SweepRunning || time.Since(best.checkedAt) < newBestInterval {
 		return
 	}
-	best.seen = time.Now()
+	best.checkedAt = time.Now()
 	file, _, err := spec.ReadSweep(sw)
 	if err != nil || len(file.Notify) == 0 {
 		return // as in notifyChanges
 	}
-	data, rows, err := n.results(sw, file)
+	data, rows, err := n.readResults(sw, file)
 	if err != nil {
 		return // the message at the end says why
 	}
 	if now := analysis.Rank(file, rows).Summary(rows).Best; now != nil && now.State == sweeps.TrialFinished && now.Index != best.trial {
 		best.trial = now.Index
-		n.notify(file.Notify, Message{
+		n.sendInBackground(file.Notify, Message{
 			Event: "better", Sweep: sw.Name, State: string(sw.State), By: sw.By,
-			Text: fmt.Sprintf("sweep %s has a new best trial\n%s", sw.Name, analysis.Brief(data, rows)) + n.warnings(sw),
+			Text: fmt.Sprintf("sweep %s has a new best trial\n%s", sw.Name, analysis.Brief(data, rows)) + n.warningLines(sw),
 		})
 	}
 }
 
-// results reads the trials of a sweep.
-func (n *Notifier) results(sw *sweeps.Sweep, file *spec.Spec) (*results.Dataset, []results.Row, error) {
+// readResults reads the trials of a sweep.
+func (n *Notifier) readResults(sw *sweeps.Sweep, file *spec.Spec) (*results.Dataset, []results.Row, error) {
 	batches, err := n.coordinator.Columns(string(sw.ID))
 	if err != nil {
 		return nil, nil, err
@@ -177,8 +177,8 @@ func (n *Notifier) results(sw *sweeps.Sweep, file *spec.Spec) (*results.Dataset,
 	return data, rows, err
 }
 
-// failure names the first failed trial of a sweep, and its error.
-func (n *Notifier) failure(sw *sweeps.Sweep) (text string) {
+// describeFirstFailure names the first failed trial of a sweep, and its error.
+func (n *Notifier) describeFirstFailure(sw *sweeps.Sweep) (text string) {
 	err := n.coordinator.Trials(string(sw.ID), func(t *sweeps.Trial) bool {
 		if t.State == sweeps.TrialFailed {
 			text = fmt.Sprintf(": trial %d: %s", t.Index, t.Outcome.Describe())
@@ -197,15 +197,15 @@ func (n *Notifier) endMessage(sw *sweeps.Sweep, file *spec.Spec) string {
 	if sw.Reason != "" {
 		text += ": " + sw.Reason
 	}
-	data, rows, err := n.results(sw, file)
+	data, rows, err := n.readResults(sw, file)
 	if err != nil {
 		return text + fmt.Sprintf("\nits results cannot be read: %v", err)
 	}
-	return text + "\n" + analysis.Brief(data, rows) + n.warnings(sw)
+	return text + "\n" + analysis.Brief(data, rows) + n.warningLines(sw)
 }
 
-// warnings returns a line for each warning that affects the results of a sweep.
-func (n *Notifier) warnings(sw *sweeps.Sweep) (text string) {
+// warningLines returns a line for each warning that affects the results of a sweep.
+func (n *Notifier) warningLines(sw *sweeps.Sweep) (text string) {
 	list := sw.RecordedWarnings()
 	if st, err := n.coordinator.Sweep(string(sw.ID)); err == nil { // otherwise it was just removed
 		list = st.AllWarnings
@@ -218,17 +218,17 @@ func (n *Notifier) warnings(sw *sweeps.Sweep) (text string) {
 
 // Announce sends a message about the coordinator itself to all channels.
 func (n *Notifier) Announce(event, text string) {
-	n.notify(slices.Sorted(maps.Keys(n.channels)), Message{Event: event, Text: text})
+	n.sendInBackground(slices.Sorted(maps.Keys(n.channels)), Message{Event: event, Text: text})
 }
 
-// pauses are the times between the attempts to send a message.
-var pauses = []time.Duration{time.Second, 10 * time.Second, time.Minute, 10 * time.Minute}
+// retryDelays are the times between the attempts to send a message.
+var retryDelays = []time.Duration{time.Second, 10 * time.Second, time.Minute, 10 * time.Minute}
 
-// notify sends a message to the named channels in the background, with retries.
-func (n *Notifier) notify(names []string, m Message) {
+// sendInBackground sends a message to the named channels in the background, with retries.
+func (n *Notifier) sendInBackground(names []string, m Message) {
 	for _, name := range names {
-		channel, is := n.channels[name]
-		if !is {
+		channel, ok := n.channels[name]
+		if !ok {
 			continue // the sweep's status says so
 		}
 		n.messages.Go(func() {
@@ -238,13 +238,13 @@ func (n *Notifier) notify(names []string, m Message) {
 					return
 				}
 				n.log.Warn("cannot send a notification", "sweep", m.Sweep, "channel", name, "attempt", i+1, "err", err)
-				if i == len(pauses) {
+				if i == len(retryDelays) {
 					return
 				}
 				select {
 				case <-n.sendCtx.Done():
 					return
-				case <-time.After(pauses[i]):
+				case <-time.After(retryDelays[i]):
 				}
 			}
 		})

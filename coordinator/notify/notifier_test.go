@@ -18,8 +18,8 @@ import (
 
 // TestABetterTrialIsTold: a new best trial triggers a notification, and an unchanged one does not.
 func TestABetterTrialIsTold(t *testing.T) {
-	defer func(d time.Duration) { betterEvery = d }(betterEvery)
-	betterEvery = 0
+	defer func(d time.Duration) { newBestInterval = d }(newBestInterval)
+	newBestInterval = 0
 	c := coordinator.New(storetest.NewMem(), &storetest.MemMetrics{}, &storetest.MemLogs{}, coordinator.Config{Dispatch: dispatch.DefaultConfig(), Channels: []string{"mail"}})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -36,8 +36,8 @@ func TestABetterTrialIsTold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	news := New(map[string]Channel{"mail": channel}, slog.New(slog.DiscardHandler))
-	news.Follow(c)
+	notifications := New(map[string]Channel{"mail": channel}, slog.New(slog.DiscardHandler))
+	notifications.Follow(c)
 
 	source := "method: grid\nmetric: {name: loss}\nnotify: mail\nparameters: {x: {values: [1, 2, 3, 4]}}\ncommand: [train]\n"
 	if _, err := c.Submit(t.Context(), sweeps.Submission{ID: "s0000000000000001", Source: []byte(source), File: "a.yaml", Name: "a"}); err != nil {
@@ -78,7 +78,7 @@ func TestABetterTrialIsTold(t *testing.T) {
 			time.Sleep(10 * time.Millisecond)
 		}
 	}
-	news.Close()
+	notifications.Close()
 	text, err := os.ReadFile(mail)
 	if err != nil {
 		t.Fatal(err)

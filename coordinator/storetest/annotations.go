@@ -18,7 +18,7 @@ func testAnnotations(t *testing.T, s coordinator.Store) {
 			t.Fatal(err)
 		}
 	}
-	are := func(id sweeps.SweepID, want map[int64]sweeps.Annotation) {
+	expect := func(id sweeps.SweepID, want map[int64]sweeps.Annotation) {
 		t.Helper()
 		got, err := s.Annotations(id)
 		same := func(a, b sweeps.Annotation) bool { return a.Note == b.Note && slices.Equal(a.Tags, b.Tags) }
@@ -27,21 +27,21 @@ func testAnnotations(t *testing.T, s coordinator.Store) {
 		}
 	}
 	annotate := func(m ...sweeps.AnnotationChange) { t.Helper(); commit(dispatch.Changes{Annotations: m}) }
-	commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{{ID: "a", Name: "a", Created: epoch}, {ID: "b", Name: "b", Created: epoch}}})
-	are("a", nil)
+	commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{{ID: "a", Name: "a", Created: baseTime}, {ID: "b", Name: "b", Created: baseTime}}})
+	expect("a", nil)
 	text, none := "the best", ""
 	annotate(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Add: []string{"paper", "keep"}}, sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3}, Note: &text})
 	annotate(sweeps.AnnotationChange{Sweep: "b", Indices: []int64{0}, Add: []string{"keep"}}, sweeps.AnnotationChange{Sweep: "gone", Indices: []int64{0}, Add: []string{"keep"}})
-	are("a", map[int64]sweeps.Annotation{3: {Tags: []string{"keep", "paper"}, Note: text}, 300: {Tags: []string{"keep", "paper"}}})
+	expect("a", map[int64]sweeps.Annotation{3: {Tags: []string{"keep", "paper"}, Note: text}, 300: {Tags: []string{"keep", "paper"}}})
 	annotate(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Add: []string{"keep"}, Remove: []string{"paper"}})
-	are("a", map[int64]sweeps.Annotation{3: {Tags: []string{"keep"}, Note: text}, 300: {Tags: []string{"keep"}}})
+	expect("a", map[int64]sweeps.Annotation{3: {Tags: []string{"keep"}, Note: text}, 300: {Tags: []string{"keep"}}})
 	annotate(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Remove: []string{"keep"}, Note: &none})
-	are("a", nil)
+	expect("a", nil)
 	commit(dispatch.Changes{Removed: []sweeps.SweepID{"b"}})
-	are("b", nil)
+	expect("b", nil)
 	if err := s.Purge("b"); err != nil {
 		t.Fatal(err)
 	}
-	commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{{ID: "b", Name: "b", Created: epoch}}})
-	are("b", nil)
+	commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{{ID: "b", Name: "b", Created: baseTime}}})
+	expect("b", nil)
 }

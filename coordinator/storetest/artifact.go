@@ -30,14 +30,14 @@ func TestArtifactStore(t *testing.T, open func(t *testing.T, home string) files.
 		}
 		return a
 	}
-	lists := func(sweep string, want ...sweeps.Artifact) {
+	expectList := func(sweep string, want ...sweeps.Artifact) {
 		t.Helper()
 		got, err := s.List(sweeps.SweepID(sweep))
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
 			t.Errorf("artifacts of %s, %v (-want, +got):\n%s", sweep, err, diff)
 		}
 	}
-	reads := func(a sweeps.Artifact, want string) {
+	expectContent := func(a sweeps.Artifact, want string) {
 		t.Helper()
 		f, err := s.Open(a.Ref.TrialKey, a.Name)
 		if want == "" {
@@ -55,25 +55,25 @@ func TestArtifactStore(t *testing.T, open func(t *testing.T, home string) files.
 			t.Errorf("%s has %q, %v, want %q", a.Name, got, err, want)
 		}
 	}
-	takes := func(want int64) {
+	expectSize := func(want int64) {
 		t.Helper()
 		if size, err := s.Size(); size != want || err != nil {
 			t.Errorf("%d bytes, %v, want %d", size, err, want)
 		}
 	}
 
-	lists("a")
-	takes(0)
+	expectList("a")
+	expectSize(0)
 	one := put("a", 10, "samples/epoch-1.png", "one", 1)
 	two := put("a", 2, "samples/epoch-1.png", "two two", 1)
 	strange := put("a", 2, "../../état \"5\"\n"+strings.Repeat("x", 300), "strange", 1)
 	other := put("b", 2, "samples/epoch-1.png", "other", 1)
-	lists("a", strange, two, one)
-	lists("b", other)
+	expectList("a", strange, two, one)
+	expectList("b", other)
 	for a, want := range map[sweeps.Artifact]string{one: "one", two: "two two", strange: "strange", other: "other"} {
-		reads(a, want)
+		expectContent(a, want)
 	}
-	takes(22)
+	expectSize(22)
 
 	// A later artifact of the same name replaces the first, and an open reader of the first still reads the old
 	// content.
@@ -88,12 +88,12 @@ func TestArtifactStore(t *testing.T, open func(t *testing.T, home string) files.
 	if err := f.Close(); err != nil {
 		t.Error(err)
 	}
-	reads(two, "2")
-	takes(16)
+	expectContent(two, "2")
+	expectSize(16)
 
 	s = open(t, home)
-	lists("a", strange, two, one)
-	takes(16)
+	expectList("a", strange, two, one)
+	expectSize(16)
 
 	// An artifact that is too large has a record, but no content any more.
 	large := one
@@ -101,9 +101,9 @@ func TestArtifactStore(t *testing.T, open func(t *testing.T, home string) files.
 	if err := s.Put(large, nil); err != nil {
 		t.Fatal(err)
 	}
-	reads(large, "")
-	lists("a", strange, two, large)
-	takes(13)
+	expectContent(large, "")
+	expectList("a", strange, two, large)
+	expectSize(13)
 
 	// The oldest comes first.
 	copies, err := s.Copies()
@@ -113,34 +113,34 @@ func TestArtifactStore(t *testing.T, open func(t *testing.T, home string) files.
 	if err := s.Evict(copies[0]); err != nil {
 		t.Error(err)
 	}
-	reads(strange, "")
+	expectContent(strange, "")
 	strange.Kept = false
-	lists("a", strange, two, large)
-	lists("b", other)
-	takes(6)
+	expectList("a", strange, two, large)
+	expectList("b", other)
+	expectSize(6)
 
 	if err := s.Forget(large); err != nil {
 		t.Error(err)
 	}
-	lists("a", strange, two)
-	takes(6)
+	expectList("a", strange, two)
+	expectSize(6)
 
 	for range 2 {
 		if err := s.Remove("a"); err != nil {
 			t.Error(err)
 		}
 	}
-	lists("a")
-	reads(two, "")
-	reads(other, "other")
-	takes(5)
-	if err := s.Put(sweeps.Artifact{Ref: sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "b"}}, Name: "x"}, failing{}); err == nil {
+	expectList("a")
+	expectContent(two, "")
+	expectContent(other, "other")
+	expectSize(5)
+	if err := s.Put(sweeps.Artifact{Ref: sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "b"}}, Name: "x"}, failingReader{}); err == nil {
 		t.Error("half an artifact was recorded")
 	}
-	lists("b", other)
-	takes(5)
+	expectList("b", other)
+	expectSize(5)
 }
 
-type failing struct{}
+type failingReader struct{}
 
-func (failing) Read([]byte) (int, error) { return 0, errors.New("the connection broke") }
+func (failingReader) Read([]byte) (int, error) { return 0, errors.New("the connection broke") }

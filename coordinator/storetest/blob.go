@@ -21,11 +21,11 @@ func TestBlobStore(t *testing.T, open func(t *testing.T, home string) files.Blob
 	content := bytes.Repeat([]byte("0123456789"), 1000)
 	digest := Digest(content)
 
-	have := func(want int64, complete bool) {
+	expectStored := func(want int64, complete bool) {
 		t.Helper()
-		size, is, err := s.Have(digest)
-		if size != want || is != complete || err != nil {
-			t.Errorf("have %d, %v, %v, want %d, %v", size, is, err, want, complete)
+		size, isComplete, err := s.Have(digest)
+		if size != want || isComplete != complete || err != nil {
+			t.Errorf("have %d, %v, %v, want %d, %v", size, isComplete, err, want, complete)
 		}
 	}
 	ok := func(err error) {
@@ -34,24 +34,24 @@ func TestBlobStore(t *testing.T, open func(t *testing.T, home string) files.Blob
 			t.Fatal(err)
 		}
 	}
-	have(0, false)
+	expectStored(0, false)
 	if sizes, err := s.List(); len(sizes) != 0 || err != nil {
 		t.Errorf("an empty store lists %v, %v", sizes, err)
 	}
 	ok(s.Append(digest, 0, content[:4000]))
-	have(4000, false)
+	expectStored(4000, false)
 	if err := s.Append(digest, 5000, content[5000:]); !errors.Is(err, sweeps.ErrConflict) {
 		t.Errorf("a gap: %v", err)
 	}
 	s = open(t, home) // the bytes that had arrived are not lost
-	have(4000, false)
+	expectStored(4000, false)
 	if _, err := s.Read(digest, 0, 10); !errors.Is(err, sweeps.ErrNotFound) {
 		t.Errorf("a part was read: %v", err)
 	}
 	ok(s.Append(digest, 4000, content[4000:]))
 	ok(s.Complete(digest))
 	s = open(t, home)
-	have(10000, true)
+	expectStored(10000, true)
 	got, err := s.Read(digest, 9990, 100)
 	if string(got) != "0123456789" || err != nil {
 		t.Errorf("read %q, %v", got, err)
@@ -64,14 +64,14 @@ func TestBlobStore(t *testing.T, open func(t *testing.T, home string) files.Blob
 	}
 	ok(s.Remove(digest))
 	ok(s.Remove(digest))
-	have(0, false)
+	expectStored(0, false)
 
 	// A file whose content does not match its digest is dropped.
 	ok(s.Append(digest, 0, content[1:]))
 	if err := s.Complete(digest); !errors.Is(err, sweeps.ErrInvalid) {
 		t.Errorf("another content was taken: %v", err)
 	}
-	have(0, false)
+	expectStored(0, false)
 	for _, bad := range []string{"", "abc", "../../../etc/passwd", digest[:63] + "/", digest[:63] + "G"} {
 		if err := s.Append(bad, 0, nil); !errors.Is(err, sweeps.ErrInvalid) {
 			t.Errorf("digest %q: %v", bad, err)
@@ -101,7 +101,7 @@ var _ files.BlobStore = (*MemBlobs)(nil)
 func (m *MemBlobs) Have(digest string) (int64, bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if f, is := m.files[digest]; is {
+	if f, ok := m.files[digest]; ok {
 		return int64(len(f)), true, nil
 	}
 	return int64(len(m.parts[digest])), false, nil
@@ -144,8 +144,8 @@ func (m *MemBlobs) Complete(digest string) error {
 func (m *MemBlobs) Read(digest string, offset int64, limit int) ([]byte, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	f, is := m.files[digest]
-	if !is {
+	f, ok := m.files[digest]
+	if !ok {
 		return nil, fmt.Errorf("%w: file %.12s", sweeps.ErrNotFound, digest)
 	}
 	f = f[min(offset, int64(len(f))):]

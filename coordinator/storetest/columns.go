@@ -41,13 +41,13 @@ func testColumns(t *testing.T, s coordinator.Store) {
 		}
 		var got, want []map[string]any
 		for _, b := range batches {
-			got = append(got, rowsOf(t, b)...)
+			got = append(got, batchCells(t, b)...)
 		}
 		err = s.Trials("s1", 0, func(tr *sweeps.Trial) bool {
 			if tr.State == sweeps.TrialRunning {
 				tr.Metrics, _ = soFar(tr.Latest())
 			}
-			want = append(want, cellsOf(tr))
+			want = append(want, expectedCells(tr))
 			return true
 		})
 		if err != nil || !slices.EqualFunc(want, got, sameCells) {
@@ -55,7 +55,7 @@ func testColumns(t *testing.T, s coordinator.Store) {
 		}
 	}
 	rows, err := s.Rows("s1", []int64{next + 5, 0})
-	if want := trials(t, s, "s1", 0)[0]; err != nil || len(rows) != 2 || rows[0] != nil || !cmp.Equal(rows[1], want, sameRecord) {
+	if want := readTrials(t, s, "s1", 0)[0]; err != nil || len(rows) != 2 || rows[0] != nil || !cmp.Equal(rows[1], want, sameRecord) {
 		t.Errorf("rows by index are %v, error %v", rows, err)
 	}
 	if list, err := s.Columns("s2", soFar); err != nil || len(list) != 0 {
@@ -70,7 +70,7 @@ func randomTrial(r *rand.Rand, key sweeps.TrialKey) *sweeps.Trial {
 	tr := &sweeps.Trial{
 		TrialKey: key, ID: sweeps.TrialID(fmt.Sprintf("%016x", r.Uint64())), State: states[r.IntN(len(states))],
 		Attempt: 1 + r.IntN(3), Returned: r.IntN(2), Worker: "w1", Outcome: sweeps.Outcome{Class: sweeps.ClassOK},
-		Started: epoch.Add(time.Duration(r.Int64N(1e15))),
+		Started: baseTime.Add(time.Duration(r.Int64N(1e15))),
 		Params:  sweeps.Params{"lr": r.Float64(), "seed": r.Int64N(1e6), "any": values[r.IntN(len(values))]},
 		Metrics: map[string]sweeps.Summary{},
 	}
@@ -96,10 +96,10 @@ func randomTrial(r *rand.Rand, key sweeps.TrialKey) *sweeps.Trial {
 	}
 	if r.IntN(3) == 0 {
 		tr.Lineage = &sweeps.Lineage{Parent: r.Int64N(key.Index + 1)}
-		tr.Past = []sweeps.PastAttempt{{Attempt: 1, WorkerName: "beta", Started: epoch, Outcome: sweeps.Outcome{Class: sweeps.ClassLost, Message: "gone"}, Run: tr.Run}}
+		tr.Past = []sweeps.PastAttempt{{Attempt: 1, WorkerName: "beta", Started: baseTime, Outcome: sweeps.Outcome{Class: sweeps.ClassLost, Message: "gone"}, Run: tr.Run}}
 	}
 	if r.IntN(5) == 0 {
-		tr.Machines = []sweeps.Machine{{Worker: "w1", Name: "alpha", Port: 21000}, {Worker: "w2", Name: "beta", Ended: epoch}}
+		tr.Machines = []sweeps.Machine{{Worker: "w1", Name: "alpha", Port: 21000}, {Worker: "w2", Name: "beta", Ended: baseTime}}
 	}
 	if r.IntN(5) == 0 {
 		tr.Trained = time.Duration(1 + r.Int64N(1e12))
@@ -124,8 +124,8 @@ func randomTrial(r *rand.Rand, key sweeps.TrialKey) *sweeps.Trial {
 	return tr
 }
 
-// cellsOf returns the expected cells of a trial's row, by space and name.
-func cellsOf(t *sweeps.Trial) map[string]any {
+// expectedCells returns the expected cells of a trial's row, by space and name.
+func expectedCells(t *sweeps.Trial) map[string]any {
 	cells := map[string]any{}
 	put := func(space columns.Space, name string, v any) { cells[fmt.Sprintf("%d %s", space, name)] = v }
 	worker, message := t.WorkerName, t.Outcome.Message
@@ -178,8 +178,8 @@ func sameCells(a, b map[string]any) bool {
 	return reflect.DeepEqual(a, b) || cmp.Equal(a, b, sameRecord)
 }
 
-// rowsOf returns the cells of the trials in a batch.
-func rowsOf(t *testing.T, b *columns.Batch) []map[string]any {
+// batchCells returns the cells of the trials in a batch.
+func batchCells(t *testing.T, b *columns.Batch) []map[string]any {
 	t.Helper()
 	rows := make([]map[string]any, b.Rows())
 	indices, err := b.Indices()

@@ -29,8 +29,8 @@ const (
 // errInjected is the error of every injected failure.
 var errInjected = fmt.Errorf("%w: injected failure", sweeps.ErrStorage)
 
-// write calls the function write or fails, as the verdict says.
-func (v Verdict) write(write func() error) error {
+// applyToWrite calls the function write or fails, as the verdict says.
+func (v Verdict) applyToWrite(write func() error) error {
 	if v == FailBefore || v == FailHalf {
 		return errInjected
 	}
@@ -66,7 +66,7 @@ func (f *Fault) Commit(c dispatch.Changes) error {
 	if f.Decide != nil {
 		verdict = f.Decide(c)
 	}
-	return verdict.write(func() error { return f.Store.Commit(c) })
+	return verdict.applyToWrite(func() error { return f.Store.Commit(c) })
 }
 
 // FaultMetrics is a metric store in which points fail to be recorded as Decide says.
@@ -82,7 +82,7 @@ func (f *FaultMetrics) Append(batches []curves.Batch) (next []int64, err error) 
 	if f.Decide != nil {
 		verdict = f.Decide(batches)
 	}
-	err = verdict.write(func() error {
+	err = verdict.applyToWrite(func() error {
 		next, err = f.MetricStore.Append(batches)
 		return err
 	})
@@ -111,7 +111,7 @@ func (f *FaultLogs) Append(ref sweeps.AttemptRef, stream string, offset int64, d
 		}
 		return next, err
 	}
-	err = verdict.write(func() error {
+	err = verdict.applyToWrite(func() error {
 		next, err = f.LogStore.Append(ref, stream, offset, data)
 		return err
 	})

@@ -7,8 +7,8 @@ import (
 	"swath/sweeps"
 )
 
-// epoch is the earliest time in the records of the suites.
-var epoch = time.Date(2024, 2, 29, 23, 59, 59, 123456789, time.UTC)
+// baseTime is the earliest time in the records of the suites.
+var baseTime = time.Date(2024, 2, 29, 23, 59, 59, 123456789, time.UTC)
 
 // filledSweep returns a sweep all of whose fields are set.
 func filledSweep(id sweeps.SweepID) (*sweeps.Sweep, error) {

@@ -22,7 +22,7 @@ func TestLogStore(t *testing.T, open func(t *testing.T, home string) coordinator
 		{"BytesComeBack", testLogBytes},
 		{"RepeatedBytesAreSkipped", testLogRepeats},
 		{"GapWritesNothing", testLogGaps},
-		{"ToldWhenWritten", testLogWritten},
+		{"ToldWhenWritten", testLogSizeAndTime},
 		{"StreamsDoNotMix", testLogStreams},
 		{"RemovedLogsAreGone", testRemovedLogs},
 		{"ConcurrentAppends", testLogConcurrent},
@@ -35,7 +35,7 @@ func TestLogStore(t *testing.T, open func(t *testing.T, home string) coordinator
 		for i := range 3 {
 			appendLog(t, open(t, home), int64(2*i+2), attemptOne, "stdout", int64(2*i), "ab")
 		}
-		equal(t, "log", readLog(t, open(t, home), attemptOne, "stdout", 0, 100), "ababab")
+		assertEqual(t, "log", readLog(t, open(t, home), attemptOne, "stdout", 0, 100), "ababab")
 	})
 }
 
@@ -45,7 +45,7 @@ func appendLog(t *testing.T, l coordinator.LogStore, want int64, r sweeps.Attemp
 	if err != nil {
 		t.Fatalf("append to %s of %s at %d: %v", stream, r, offset, err)
 	}
-	equal(t, fmt.Sprintf("bytes of %s of %s after an append at %d", stream, r, offset), next, want)
+	assertEqual(t, fmt.Sprintf("bytes of %s of %s after an append at %d", stream, r, offset), next, want)
 }
 
 func readLog(t *testing.T, l coordinator.LogStore, r sweeps.AttemptRef, stream string, offset int64, limit int) string {
@@ -58,10 +58,10 @@ func readLog(t *testing.T, l coordinator.LogStore, r sweeps.AttemptRef, stream s
 }
 
 func testNoLog(t *testing.T, l coordinator.LogStore) {
-	equal(t, "log", readLog(t, l, attemptOne, "stdout", 0, 100), "")
-	equal(t, "log", readLog(t, l, attemptOne, "stdout", 50, 100), "")
+	assertEqual(t, "log", readLog(t, l, attemptOne, "stdout", 0, 100), "")
+	assertEqual(t, "log", readLog(t, l, attemptOne, "stdout", 50, 100), "")
 	appendLog(t, l, 0, attemptOne, "stdout", 0, "")
-	equal(t, "log", readLog(t, l, attemptOne, "stdout", 0, 100), "")
+	assertEqual(t, "log", readLog(t, l, attemptOne, "stdout", 0, 100), "")
 }
 
 func testLogBytes(t *testing.T, l coordinator.LogStore) {
@@ -86,7 +86,7 @@ func testLogBytes(t *testing.T, l coordinator.LogStore) {
 		{256, 10, nil}, {1000, 10, nil}, {5, 0, nil},
 	} {
 		got := readLog(t, l, attemptOne, "stderr", test.offset, test.limit)
-		equal(t, fmt.Sprintf("%d bytes at %d", test.limit, test.offset), got, string(test.want))
+		assertEqual(t, fmt.Sprintf("%d bytes at %d", test.limit, test.offset), got, string(test.want))
 	}
 }
 
@@ -96,7 +96,7 @@ func testLogRepeats(t *testing.T, l coordinator.LogStore) {
 	appendLog(t, l, 5, attemptOne, "stdout", 2, "ll")
 	appendLog(t, l, 5, attemptOne, "stdout", 0, "HELLO")
 	appendLog(t, l, 11, attemptOne, "stdout", 3, "lo world")
-	equal(t, "log", readLog(t, l, attemptOne, "stdout", 0, 100), "hello world")
+	assertEqual(t, "log", readLog(t, l, attemptOne, "stdout", 0, 100), "hello world")
 }
 
 func testLogGaps(t *testing.T, l coordinator.LogStore) {
@@ -104,7 +104,7 @@ func testLogGaps(t *testing.T, l coordinator.LogStore) {
 	appendLog(t, l, 5, attemptOne, "stdout", 0, "hello")
 	appendLog(t, l, 5, attemptOne, "stdout", 6, "world")
 	appendLog(t, l, 5, attemptOne, "stdout", -1, "world")
-	equal(t, "log", readLog(t, l, attemptOne, "stdout", 0, 100), "hello")
+	assertEqual(t, "log", readLog(t, l, attemptOne, "stdout", 0, 100), "hello")
 }
 
 func testLogStreams(t *testing.T, l coordinator.LogStore) {
@@ -117,7 +117,7 @@ func testLogStreams(t *testing.T, l coordinator.LogStore) {
 	}
 	for _, r := range refs {
 		for _, stream := range []string{"stdout", "stderr"} {
-			equal(t, "log", readLog(t, l, r, stream, 0, 100), fmt.Sprint(r, stream))
+			assertEqual(t, "log", readLog(t, l, r, stream, 0, 100), fmt.Sprint(r, stream))
 		}
 	}
 }
@@ -136,10 +136,10 @@ func testLogConcurrent(t *testing.T, l coordinator.LogStore) {
 		})
 	}
 	wg.Wait()
-	equal(t, "log", readLog(t, l, attemptOne, "stdout", 0, 2*len(want)), string(want))
+	assertEqual(t, "log", readLog(t, l, attemptOne, "stdout", 0, 2*len(want)), string(want))
 }
 
-func testLogWritten(t *testing.T, l coordinator.LogStore) {
+func testLogSizeAndTime(t *testing.T, l coordinator.LogStore) {
 	if size, at, err := l.Written(attemptOne, "stdout"); size != 0 || !at.IsZero() || err != nil {
 		t.Errorf("nothing was written, yet there are %d bytes of %v, %v", size, at, err)
 	}

@@ -19,12 +19,12 @@ import (
 type Mem struct {
 	mu     sync.RWMutex
 	sweeps map[sweeps.SweepID]*memSweep
-	// removed are the removed sweeps that were not purged yet. Their rows are already gone.
-	removed  map[sweeps.SweepID]bool
-	cordoned map[sweeps.WorkerID]dispatch.Cordoned
-	files    []sweeps.SweepFiles // by sweep ID
-	people   []sweeps.PersonDay
-	audit    []sweeps.AuditEntry
+	// removedSweeps are the removed sweeps that were not purged yet. Their rows are already gone.
+	removedSweeps   map[sweeps.SweepID]bool
+	cordonedWorkers map[sweeps.WorkerID]dispatch.Cordoned
+	files           []sweeps.SweepFiles // by sweep ID
+	userUsage       []sweeps.PersonDay
+	audit           []sweeps.AuditEntry
 }
 
 var _ coordinator.Store = (*Mem)(nil)
@@ -41,14 +41,14 @@ type memSweep struct {
 
 // NewMem returns an empty store.
 func NewMem() *Mem {
-	return &Mem{sweeps: map[sweeps.SweepID]*memSweep{}, removed: map[sweeps.SweepID]bool{}, cordoned: map[sweeps.WorkerID]dispatch.Cordoned{}}
+	return &Mem{sweeps: map[sweeps.SweepID]*memSweep{}, removedSweeps: map[sweeps.SweepID]bool{}, cordonedWorkers: map[sweeps.WorkerID]dispatch.Cordoned{}}
 }
 
 // Commit implements coordinator.Store.
 func (m *Mem) Commit(c dispatch.Changes) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if err := m.accepts(c); err != nil {
+	if err := m.validateChanges(c); err != nil {
 		return err
 	}
 	for _, s := range c.Sweeps {
@@ -72,19 +72,19 @@ func (m *Mem) Commit(c dispatch.Changes) error {
 		}
 	}
 	for _, a := range c.Cordoned {
-		m.cordoned[a.Worker] = a
+		m.cordonedWorkers[a.Worker] = a
 		if a.Why == "" {
-			delete(m.cordoned, a.Worker)
+			delete(m.cordonedWorkers, a.Worker)
 		}
 	}
 	m.audit = append(m.audit, c.Audit...)
 	m.audit = m.audit[max(0, len(m.audit)-coordinator.MaxAuditEntries):]
 	for _, u := range c.Used {
-		i, is := slices.BinarySearchFunc(m.people, u, compareDays)
-		if !is {
-			m.people = slices.Insert(m.people, i, sweeps.PersonDay{By: u.By, Day: u.Day})
+		i, found := slices.BinarySearchFunc(m.userUsage, u, compareDays)
+		if !found {
+			m.userUsage = slices.Insert(m.userUsage, i, sweeps.PersonDay{By: u.By, Day: u.Day})
 		}
-		m.people[i] = sweeps.PersonDay{By: u.By, Day: u.Day, Trials: m.people[i].Trials + u.Trials, Slots: m.people[i].Slots + u.Slots, GPUs: m.people[i].GPUs + u.GPUs}
+		m.userUsage[i] = sweeps.PersonDay{By: u.By, Day: u.Day, Trials: m.userUsage[i].Trials + u.Trials, Slots: m.userUsage[i].Slots + u.Slots, GPUs: m.userUsage[i].GPUs + u.GPUs}
 	}
 	for _, change := range c.Annotations {
 		s := m.sweeps[change.Sweep]
@@ -103,15 +103,15 @@ func (m *Mem) Commit(c dispatch.Changes) error {
 	}
 	for _, id := range c.Removed {
 		if m.sweeps[id] != nil {
-			m.removed[id] = true
+			m.removedSweeps[id] = true
 			delete(m.sweeps, id)
 		}
 	}
 	return nil
 }
 
-// accepts returns an error for changes that cannot be written, before any of them is written.
-func (m *Mem) accepts(c dispatch.Changes) error {
+// validateChanges returns an error for changes that cannot be written, before any of them is written.
+func (m *Mem) validateChanges(c dispatch.Changes) error {
 	coming := map[sweeps.SweepID]bool{}
 	for _, s := range c.Sweeps {
 		if s.ID == "" {
@@ -173,15 +173,15 @@ func (m *Mem) Annotations(id sweeps.SweepID) (map[int64]sweeps.Annotation, error
 func (m *Mem) People(from string) ([]sweeps.PersonDay, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	i, _ := slices.BinarySearchFunc(m.people, sweeps.PersonDay{Day: from}, compareDays)
-	return slices.Clone(m.people[i:]), nil
+	i, _ := slices.BinarySearchFunc(m.userUsage, sweeps.PersonDay{Day: from}, compareDays)
+	return slices.Clone(m.userUsage[i:]), nil
 }
 
 // Cordoned implements coordinator.Store.
 func (m *Mem) Cordoned() ([]dispatch.Cordoned, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	list := slices.Collect(maps.Values(m.cordoned))
+	list := slices.Collect(maps.Values(m.cordonedWorkers))
 	slices.SortFunc(list, func(a, b dispatch.Cordoned) int { return cmp.Compare(a.Worker, b.Worker) })
 	return list, nil
 }
@@ -194,12 +194,12 @@ func (m *Mem) Sweeps() ([]*sweeps.Sweep, error) {
 	for _, s := range m.sweeps {
 		list = append(list, cloneSweep(s.record))
 	}
-	slices.SortFunc(list, bySubmission)
+	slices.SortFunc(list, compareByCreation)
 	return list, nil
 }
 
-// bySubmission orders sweeps by time of creation, then id.
-func bySubmission(a, b *sweeps.Sweep) int {
+// compareByCreation orders sweeps by time of creation, then id.
+func compareByCreation(a, b *sweeps.Sweep) int {
 	return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.ID, b.ID))
 }
 
@@ -212,7 +212,7 @@ func (m *Mem) Sweep(nameOrID string) (*sweeps.Sweep, error) {
 	}
 	var named *sweeps.Sweep
 	for _, s := range m.sweeps {
-		if s.record.Name == nameOrID && (named == nil || bySubmission(s.record, named) > 0) {
+		if s.record.Name == nameOrID && (named == nil || compareByCreation(s.record, named) > 0) {
 			named = s.record
 		}
 	}
@@ -231,15 +231,15 @@ func (m *Mem) Trials(id sweeps.SweepID, from int64, fn func(*sweeps.Trial) bool)
 		return nil
 	}
 	at, _ := slices.BinarySearch(s.order, from)
-	s.each(s.order[at:], fn)
+	s.forEachTrial(s.order[at:], fn)
 	return nil
 }
 
 // Columns implements coordinator.Store. Its batches are small, so that tests get several of them.
 func (m *Mem) Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef) (map[string]sweeps.Summary, error)) (all []*columns.Batch, err error) {
-	const most = 3
+	const batchRows = 3
 	var b columns.Builder
-	take := func() {
+	flush := func() {
 		if b.Rows() > 0 && err == nil {
 			var batch *columns.Batch
 			batch, err = columns.OpenBytes(b.Batch())
@@ -250,12 +250,12 @@ func (m *Mem) Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef) (map[
 		if t.State == sweeps.TrialRunning {
 			t.Metrics, err = summaries(t.Latest())
 		}
-		if b.Add(t); b.Rows() == most {
-			take()
+		if b.Add(t); b.Rows() == batchRows {
+			flush()
 		}
 		return err == nil
 	})
-	take()
+	flush()
 	return all, errors.Join(readErr, err)
 }
 
@@ -280,11 +280,11 @@ func (m *Mem) Live(id sweeps.SweepID, fn func(*sweeps.Trial) bool) error {
 	if s == nil {
 		return nil
 	}
-	s.each(slices.Sorted(maps.Keys(s.live)), fn)
+	s.forEachTrial(slices.Sorted(maps.Keys(s.live)), fn)
 	return nil
 }
 
-func (s *memSweep) each(order []int64, fn func(*sweeps.Trial) bool) {
+func (s *memSweep) forEachTrial(order []int64, fn func(*sweeps.Trial) bool) {
 	for _, i := range order {
 		if !fn(cloneTrial(s.rows[i])) {
 			return
@@ -326,7 +326,7 @@ func (m *Mem) FindTrial(prefix string, limit int) ([]*sweeps.Trial, error) {
 		}
 	}
 	slices.SortFunc(hits, func(a, b *sweeps.Trial) int {
-		return cmp.Or(cmp.Compare(a.ID, b.ID), bySubmission(m.sweeps[b.Sweep].record, m.sweeps[a.Sweep].record), cmp.Compare(a.Index, b.Index))
+		return cmp.Or(cmp.Compare(a.ID, b.ID), compareByCreation(m.sweeps[b.Sweep].record, m.sweeps[a.Sweep].record), cmp.Compare(a.Index, b.Index))
 	})
 	hits = hits[:max(min(limit, len(hits)), 0)]
 	for i, t := range hits {
@@ -380,14 +380,14 @@ func (m *Mem) Reusers(id sweeps.SweepID) ([]sweeps.SweepID, error) {
 func (m *Mem) Removed() ([]sweeps.SweepID, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return slices.Collect(maps.Keys(m.removed)), nil
+	return slices.Collect(maps.Keys(m.removedSweeps)), nil
 }
 
 // Purge implements coordinator.Store.
 func (m *Mem) Purge(id sweeps.SweepID) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	delete(m.removed, id)
+	delete(m.removedSweeps, id)
 	return nil
 }
 

@@ -14,9 +14,9 @@ import (
 
 // MemLogs is a coordinator.LogStore in memory. The zero value is empty.
 type MemLogs struct {
-	mu      sync.RWMutex
-	streams map[memStream][]byte
-	written map[memStream]time.Time
+	mu         sync.RWMutex
+	streams    map[memStream][]byte
+	writeTimes map[memStream]time.Time
 }
 
 var _ coordinator.LogStore = (*MemLogs)(nil)
@@ -31,13 +31,13 @@ func (m *MemLogs) Append(ref sweeps.AttemptRef, stream string, offset int64, dat
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.streams == nil {
-		m.streams, m.written = map[memStream][]byte{}, map[memStream]time.Time{}
+		m.streams, m.writeTimes = map[memStream][]byte{}, map[memStream]time.Time{}
 	}
 	key := memStream{ref, stream}
 	have := int64(len(m.streams[key]))
 	if offset >= 0 && offset <= have && offset+int64(len(data)) > have {
 		m.streams[key] = append(m.streams[key], data[have-offset:]...)
-		m.written[key] = time.Now()
+		m.writeTimes[key] = time.Now()
 	}
 	return int64(len(m.streams[key])), nil
 }
@@ -86,5 +86,5 @@ func (m *MemLogs) Written(ref sweeps.AttemptRef, stream string) (int64, time.Tim
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	key := memStream{ref, stream}
-	return int64(len(m.streams[key])), m.written[key], nil
+	return int64(len(m.streams[key])), m.writeTimes[key], nil
 }

@@ -15,8 +15,8 @@ import (
 type MemMetrics struct {
 	mu     sync.RWMutex
 	points map[sweeps.AttemptRef][]sweeps.Point // by sequence number
-	// before are the points of earlier attempts that an attempt's series continue; see coordinator.MetricStore.
-	before map[sweeps.AttemptRef]map[string][]sweeps.Point
+	// inheritedPoints are the points of earlier attempts that an attempt's series continue; see coordinator.MetricStore.
+	inheritedPoints map[sweeps.AttemptRef]map[string][]sweeps.Point
 }
 
 var _ coordinator.MetricStore = (*MemMetrics)(nil)
@@ -40,7 +40,7 @@ func (m *MemMetrics) Append(batches []curves.Batch) ([]int64, error) {
 			b.First = have
 		}
 		if b.First >= 0 && b.First <= have && b.First+int64(len(b.Points)) > have {
-			m.inherit(b.Ref, b.Points[have-b.First:])
+			m.inheritEarlierPoints(b.Ref, b.Points[have-b.First:])
 			m.points[b.Ref] = append(m.points[b.Ref], b.Points[have-b.First:]...)
 		}
 		next[i] = int64(len(m.points[b.Ref]))
@@ -48,34 +48,34 @@ func (m *MemMetrics) Append(batches []curves.Batch) ([]int64, error) {
 	return next, nil
 }
 
-// inherit records which earlier points the metrics that begin with these points continue.
-func (m *MemMetrics) inherit(ref sweeps.AttemptRef, points []sweeps.Point) {
+// inheritEarlierPoints records which earlier points the metrics that begin with these points continue.
+func (m *MemMetrics) inheritEarlierPoints(ref sweeps.AttemptRef, points []sweeps.Point) {
 	for _, p := range points {
-		if m.before[ref] == nil {
-			if m.before == nil {
-				m.before = map[sweeps.AttemptRef]map[string][]sweeps.Point{}
+		if m.inheritedPoints[ref] == nil {
+			if m.inheritedPoints == nil {
+				m.inheritedPoints = map[sweeps.AttemptRef]map[string][]sweeps.Point{}
 			}
-			m.before[ref] = map[string][]sweeps.Point{}
+			m.inheritedPoints[ref] = map[string][]sweeps.Point{}
 		}
-		if _, begun := m.before[ref][p.Metric]; begun {
+		if _, begun := m.inheritedPoints[ref][p.Metric]; begun {
 			continue
 		}
-		m.before[ref][p.Metric] = nil
+		m.inheritedPoints[ref][p.Metric] = nil
 		earlier := ref
 		for earlier.Attempt--; earlier.Attempt > 0 && !p.Anew; earlier.Attempt-- {
-			list := slices.DeleteFunc(m.all(earlier), func(q sweeps.Point) bool { return q.Metric != p.Metric })
+			list := slices.DeleteFunc(m.allPoints(earlier), func(q sweeps.Point) bool { return q.Metric != p.Metric })
 			if len(list) == 0 {
 				continue
 			}
-			m.before[ref][p.Metric] = slices.DeleteFunc(list, func(q sweeps.Point) bool { return q.Step >= p.Step })
+			m.inheritedPoints[ref][p.Metric] = slices.DeleteFunc(list, func(q sweeps.Point) bool { return q.Step >= p.Step })
 			break
 		}
 	}
 }
 
-// all returns the points of an attempt, after the earlier points that its series continue.
-func (m *MemMetrics) all(ref sweeps.AttemptRef) (list []sweeps.Point) {
-	for _, points := range m.before[ref] {
+// allPoints returns the points of an attempt, after the earlier points that its series continue.
+func (m *MemMetrics) allPoints(ref sweeps.AttemptRef) (list []sweeps.Point) {
+	for _, points := range m.inheritedPoints[ref] {
 		list = append(list, points...)
 	}
 	return append(list, m.points[ref]...)
@@ -86,7 +86,7 @@ func (m *MemMetrics) Summaries(ref sweeps.AttemptRef) (map[string]sweeps.Summary
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	out := map[string]sweeps.Summary{}
-	for _, p := range m.all(ref) {
+	for _, p := range m.allPoints(ref) {
 		out[p.Metric] = out[p.Metric].Add(p)
 	}
 	return out, nil
@@ -95,7 +95,7 @@ func (m *MemMetrics) Summaries(ref sweeps.AttemptRef) (map[string]sweeps.Summary
 // Read implements coordinator.MetricStore.
 func (m *MemMetrics) Read(ref sweeps.AttemptRef, metric string, fn func(sweeps.Point) bool) error {
 	m.mu.RLock()
-	all := m.all(ref)
+	all := m.allPoints(ref)
 	m.mu.RUnlock() // fn may be slow
 	byName := map[string][]sweeps.Point{}
 	for _, p := range all {

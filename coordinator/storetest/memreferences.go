@@ -38,7 +38,7 @@ func (m *MemReferences) Remove(digest string) error {
 func (m *MemReferences) List() (map[string]sharedstore.Copy, error) {
 	all := map[string]sharedstore.Copy{}
 	for _, v := range m.copies.Range {
-		if c, is := v.(sharedstore.Copy); is {
+		if c, ok := v.(sharedstore.Copy); ok {
 			all[c.Digest] = c
 		}
 	}

@@ -21,20 +21,20 @@ func TestMetricStore(t *testing.T, open func(t *testing.T, home string) coordina
 		run  func(t *testing.T, s coordinator.MetricStore)
 	}{
 		{"EmptyStoreAnswers", testNoPoints},
-		{"PointsComeBackAsTheyWere", testPoints},
+		{"PointsComeBackAsTheyWere", testPointsRoundTrip},
 		{"TimesComeBackToTheMillisecond", testPointTimes},
-		{"RepeatedPointsAreSkipped", testRepeats},
-		{"GapIsRefused", testGaps},
-		{"PointsWithoutNumbersComeLast", testBehind},
-		{"BatchesOfOneCallBuildOnEachOther", testBatches},
-		{"AttemptsDoNotMix", testAttempts},
-		{"AllMetricsAreReadByName", testByName},
-		{"ReadStopsWhenTold", testStop},
+		{"RepeatedPointsAreSkipped", testDuplicatePointsAreSkipped},
+		{"GapIsRefused", testGapIsRefused},
+		{"PointsWithoutNumbersComeLast", testUnnumberedPointsComeLast},
+		{"BatchesOfOneCallBuildOnEachOther", testMultiBatchAppend},
+		{"AttemptsDoNotMix", testAttemptsAreIsolated},
+		{"AllMetricsAreReadByName", testMetricsReadInNameOrder},
+		{"ReadStopsWhenTold", testReadStopsEarly},
 		{"PointsAreCopied", testPointCopies},
-		{"LongSeriesInAppendsOfAnySize", testLong},
+		{"LongSeriesInAppendsOfAnySize", testLongSeries},
 		{"ManyMetrics", testManyMetrics},
-		{"SeriesBeginsAnew", testAnew},
-		{"TrainerGoesOnByItself", testGoesOn},
+		{"SeriesBeginsAnew", testSeriesRestart},
+		{"ResumedAttemptInheritsPoints", testResumedAttemptInheritsPoints},
 		{"RemovedPointsAreGone", testRemovedPoints},
 		{"ConcurrentAppendsAndReads", testConcurrentAppends},
 	}
@@ -54,14 +54,14 @@ func ref(sweep sweeps.SweepID, index int64, attempt int) sweeps.AttemptRef {
 	return sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: sweep, Index: index}, Attempt: attempt}
 }
 
-// series returns n points of a metric from a step on.
-func series(metric string, from, n int) []sweeps.Point {
+// makeSeries returns n points of a metric from a step on.
+func makeSeries(metric string, from, n int) []sweeps.Point {
 	list := make([]sweeps.Point, n)
 	for i := range list {
 		step := from + i
 		list[i] = sweeps.Point{
 			Metric: metric, Step: int64(step), Value: 1 / float64(step+1),
-			Time: epoch.Truncate(time.Millisecond).Add(time.Duration(step) * time.Second),
+			Time: baseTime.Truncate(time.Millisecond).Add(time.Duration(step) * time.Second),
 		}
 	}
 	return list
@@ -73,10 +73,10 @@ func appendPoints(t *testing.T, s coordinator.MetricStore, want int64, r sweeps.
 	if err != nil {
 		t.Fatalf("append %d points of %s at %d: %v", len(points), r, first, err)
 	}
-	equal(t, fmt.Sprintf("points of %s after an append at %d", r, first), next, []int64{want})
+	assertEqual(t, fmt.Sprintf("points of %s after an append at %d", r, first), next, []int64{want})
 }
 
-func read(t *testing.T, s coordinator.MetricStore, r sweeps.AttemptRef, metric string) []sweeps.Point {
+func readPoints(t *testing.T, s coordinator.MetricStore, r sweeps.AttemptRef, metric string) []sweeps.Point {
 	t.Helper()
 	var list []sweeps.Point
 	if err := s.Read(r, metric, func(p sweeps.Point) bool { list = append(list, p); return true }); err != nil {
@@ -85,8 +85,8 @@ func read(t *testing.T, s coordinator.MetricStore, r sweeps.AttemptRef, metric s
 	return list
 }
 
-// samePoints compares values bit by bit: a NaN must have the same bits, and 0 differs from -0.
-func samePoints(t *testing.T, what string, got, want []sweeps.Point) {
+// assertSamePoints compares values bit by bit: a NaN must have the same bits, and 0 differs from -0.
+func assertSamePoints(t *testing.T, what string, got, want []sweeps.Point) {
 	t.Helper()
 	if len(got) != len(want) {
 		t.Errorf("%s: %d points, want %d", what, len(got), len(want))
@@ -118,20 +118,20 @@ func verifyAttempt(t *testing.T, s coordinator.MetricStore, r sweeps.AttemptRef,
 	slices.Sort(names)
 	var all []sweeps.Point
 	for _, name := range names {
-		samePoints(t, fmt.Sprintf("metric %q of %s", name, r), read(t, s, r, name), byName[name])
+		assertSamePoints(t, fmt.Sprintf("metric %q of %s", name, r), readPoints(t, s, r, name), byName[name])
 		all = append(all, byName[name]...)
 	}
-	samePoints(t, fmt.Sprintf("all metrics of %s", r), read(t, s, r, ""), all)
+	assertSamePoints(t, fmt.Sprintf("all metrics of %s", r), readPoints(t, s, r, ""), all)
 	got, err := s.Summaries(r)
 	if err != nil {
 		t.Fatalf("summaries of %s: %v", r, err)
 	}
-	equal(t, fmt.Sprintf("summaries of %s", r), got, want)
+	assertEqual(t, fmt.Sprintf("summaries of %s", r), got, want)
 }
 
 func testNoPoints(t *testing.T, s coordinator.MetricStore) {
 	verifyAttempt(t, s, attemptOne, nil)
-	equal(t, "points of a metric that is not there", len(read(t, s, attemptOne, "loss")), 0)
+	assertEqual(t, "points of a metric that is not there", len(readPoints(t, s, attemptOne, "loss")), 0)
 	if next, err := s.Append(nil); err != nil || len(next) != 0 {
 		t.Errorf("append of nothing: %v, %v", next, err)
 	}
@@ -139,8 +139,8 @@ func testNoPoints(t *testing.T, s coordinator.MetricStore) {
 	verifyAttempt(t, s, attemptOne, nil)
 }
 
-func testPoints(t *testing.T, s coordinator.MetricStore) {
-	points := series("loss", 0, 3)
+func testPointsRoundTrip(t *testing.T, s coordinator.MetricStore) {
+	points := makeSeries("loss", 0, 3)
 	values := []float64{
 		math.NaN(), math.Float64frombits(0x7ff8000000000bad), math.Inf(1), math.Inf(-1), 0, math.Copysign(0, -1),
 		math.SmallestNonzeroFloat64, math.MaxFloat64, -math.MaxFloat64, 0.1, 0.2, 0.3, 1e22, 1e23, 123456789012345678,
@@ -150,15 +150,15 @@ func testPoints(t *testing.T, s coordinator.MetricStore) {
 	for i, v := range values {
 		points = append(points, sweeps.Point{
 			Metric: "odd", Step: steps[i%len(steps)], Value: v,
-			Time: epoch.Truncate(time.Millisecond).AddDate(i*13, 0, 0).Add(-time.Duration(i) * time.Millisecond),
+			Time: baseTime.Truncate(time.Millisecond).AddDate(i*13, 0, 0).Add(-time.Duration(i) * time.Millisecond),
 		})
 	}
 	points = append(points, sweeps.Point{Metric: "no time", Value: 1})
 	for i := range 20 {
-		points = append(points, sweeps.Point{Metric: "bar", Step: int64(i), Value: 0.5, Time: epoch.Truncate(time.Millisecond), Partial: i%3 > 0, Rewound: i%6 == 3})
+		points = append(points, sweeps.Point{Metric: "bar", Step: int64(i), Value: 0.5, Time: baseTime.Truncate(time.Millisecond), Partial: i%3 > 0, Rewound: i%6 == 3})
 	}
 	for i := range int64(300) {
-		p := sweeps.Point{Metric: "fractions", Step: i, Value: 0.5, Time: epoch.Truncate(time.Millisecond)}
+		p := sweeps.Point{Metric: "fractions", Step: i, Value: 0.5, Time: baseTime.Truncate(time.Millisecond)}
 		if i%7 != 6 {
 			p.HasEpoch, p.Epoch = true, float64(i)/3
 		} else if i%2 == 0 {
@@ -166,65 +166,65 @@ func testPoints(t *testing.T, s coordinator.MetricStore) {
 		}
 		points = append(points, p)
 	}
-	points = append(points, sweeps.Point{Metric: "returned", Value: 1, Time: epoch.Truncate(time.Millisecond), Result: true})
+	points = append(points, sweeps.Point{Metric: "returned", Value: 1, Time: baseTime.Truncate(time.Millisecond), Result: true})
 	appendPoints(t, s, int64(len(points)), attemptOne, 0, points)
 	verifyAttempt(t, s, attemptOne, points)
-	if got := read(t, s, attemptOne, "no time"); len(got) != 1 || !got[0].Time.IsZero() {
+	if got := readPoints(t, s, attemptOne, "no time"); len(got) != 1 || !got[0].Time.IsZero() {
 		t.Errorf("the zero time came back as %v", got)
 	}
 }
 
-func testAnew(t *testing.T, s coordinator.MetricStore) {
+func testSeriesRestart(t *testing.T, s coordinator.MetricStore) {
 	const long = 10_000
-	first := append(series("loss", 0, long), series("acc", 0, 3)...)
+	first := append(makeSeries("loss", 0, long), makeSeries("acc", 0, 3)...)
 	appendPoints(t, s, long+3, attemptOne, 0, first)
-	again := series("loss", 5, 3)
+	again := makeSeries("loss", 5, 3)
 	again[1].Anew = true
-	want := append(series("loss", 6, 2), series("acc", 0, 3)...)
+	want := append(makeSeries("loss", 6, 2), makeSeries("acc", 0, 3)...)
 	for range 2 { // a repetition changes nothing
 		appendPoints(t, s, long+6, attemptOne, long+3, again)
 		verifyAttempt(t, s, attemptOne, want)
 	}
-	more := series("loss", 8, long)
+	more := makeSeries("loss", 8, long)
 	appendPoints(t, s, 2*long+6, attemptOne, long+6, more)
 	verifyAttempt(t, s, attemptOne, append(want, more...))
 }
 
 // An attempt whose trainer resumed from its own checkpoint directory has the whole curve. An attempt that started over has
 // only its own points.
-func testGoesOn(t *testing.T, s coordinator.MetricStore) {
+func testResumedAttemptInheritsPoints(t *testing.T, s coordinator.MetricStore) {
 	const long = 5000 // more than a block
 	attempt := func(n int) sweeps.AttemptRef { return sweeps.AttemptRef{TrialKey: attemptOne.TrialKey, Attempt: n} }
-	first := series("loss", 1, long)
+	first := makeSeries("loss", 1, long)
 	appendPoints(t, s, long, attempt(1), 0, first)
 	// Attempt 2 reported nothing. Attempt 3 resumes shortly before the step where the first ended.
-	more := series("loss", long-10, 20)
+	more := makeSeries("loss", long-10, 20)
 	for range 2 { // a repetition changes nothing
 		appendPoints(t, s, 20, attempt(3), 0, more)
 		verifyAttempt(t, s, attempt(3), append(slices.Clone(first[:long-11]), more...))
 	}
 	verifyAttempt(t, s, attempt(1), first)
 	// A metric continues nothing if it is new in the later attempt, or if it begins at the same step as before.
-	anew := append(series("acc", 7, 3), series("loss", 1, 5)...)
+	anew := append(makeSeries("acc", 7, 3), makeSeries("loss", 1, 5)...)
 	appendPoints(t, s, 8, attempt(4), 0, anew)
 	verifyAttempt(t, s, attempt(4), anew)
 }
 
 func testPointTimes(t *testing.T, s coordinator.MetricStore) {
-	points := series("loss", 0, 50)
+	points := makeSeries("loss", 0, 50)
 	for i := range points {
 		points[i].Time = points[i].Time.Add(time.Duration(i*37) * 10 * time.Microsecond)
 	}
 	appendPoints(t, s, 50, attemptOne, 0, points)
-	for i, p := range read(t, s, attemptOne, "loss") {
+	for i, p := range readPoints(t, s, attemptOne, "loss") {
 		if d := points[i].Time.Sub(p.Time); d < 0 || d >= time.Millisecond {
 			t.Errorf("point %d: time %v came back as %v", i, points[i].Time, p.Time)
 		}
 	}
 }
 
-func testRepeats(t *testing.T, s coordinator.MetricStore) {
-	points := append(series("loss", 0, 5), series("accuracy", 0, 5)...)
+func testDuplicatePointsAreSkipped(t *testing.T, s coordinator.MetricStore) {
+	points := append(makeSeries("loss", 0, 5), makeSeries("accuracy", 0, 5)...)
 	appendPoints(t, s, 6, attemptOne, 0, points[:6])
 	appendPoints(t, s, 6, attemptOne, 0, points[:6]) // all of them again
 	appendPoints(t, s, 6, attemptOne, 2, points[2:4])
@@ -232,12 +232,12 @@ func testRepeats(t *testing.T, s coordinator.MetricStore) {
 	appendPoints(t, s, 9, attemptOne, 3, points[3:9]) // half of them new
 	appendPoints(t, s, 10, attemptOne, 0, points)
 	// Recorded points stay, even if a repeated batch has other points.
-	appendPoints(t, s, 10, attemptOne, 0, series("other", 100, 10))
+	appendPoints(t, s, 10, attemptOne, 0, makeSeries("other", 100, 10))
 	verifyAttempt(t, s, attemptOne, points)
 }
 
-func testGaps(t *testing.T, s coordinator.MetricStore) {
-	points := series("loss", 0, 10)
+func testGapIsRefused(t *testing.T, s coordinator.MetricStore) {
+	points := makeSeries("loss", 0, 10)
 	appendPoints(t, s, 0, attemptOne, 1, points[1:])
 	appendPoints(t, s, 4, attemptOne, 0, points[:4])
 	appendPoints(t, s, 4, attemptOne, 5, points[5:])
@@ -248,17 +248,17 @@ func testGaps(t *testing.T, s coordinator.MetricStore) {
 	verifyAttempt(t, s, attemptOne, points)
 }
 
-func testBehind(t *testing.T, s coordinator.MetricStore) {
-	points := series("loss", 0, 10)
+func testUnnumberedPointsComeLast(t *testing.T, s coordinator.MetricStore) {
+	points := makeSeries("loss", 0, 10)
 	appendPoints(t, s, 2, attemptOne, curves.Behind, points[:2])
 	appendPoints(t, s, 5, attemptOne, 0, points[:5])
 	appendPoints(t, s, 10, attemptOne, curves.Behind, points[5:])
 	verifyAttempt(t, s, attemptOne, points)
 }
 
-func testBatches(t *testing.T, s coordinator.MetricStore) {
+func testMultiBatchAppend(t *testing.T, s coordinator.MetricStore) {
 	a, b := ref("s1", 3, 1), ref("s2", 3, 1)
-	points := series("loss", 0, 10)
+	points := makeSeries("loss", 0, 10)
 	next, err := s.Append([]curves.Batch{
 		{Ref: a, First: 0, Points: points[:3]},
 		{Ref: b, First: 1, Points: points[1:]}, // a gap
@@ -271,28 +271,28 @@ func testBatches(t *testing.T, s coordinator.MetricStore) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, "points of each batch's attempt", next, []int64{3, 0, 5, 5, 2, 7, 2})
+	assertEqual(t, "points of each batch's attempt", next, []int64{3, 0, 5, 5, 2, 7, 2})
 	verifyAttempt(t, s, a, points[:7])
 	verifyAttempt(t, s, b, points[:2])
 }
 
-func testAttempts(t *testing.T, s coordinator.MetricStore) {
+func testAttemptsAreIsolated(t *testing.T, s coordinator.MetricStore) {
 	refs := []sweeps.AttemptRef{
 		ref("s", 0, 1), ref("s", 0, 2), ref("s", 0, 256), ref("s", 1, 1), ref("s", 256, 1), ref("s", math.MaxInt64, 1),
 		ref("s1", 0, 1), ref("s\x00", 0, 1),
 	}
 	for i, r := range refs {
-		appendPoints(t, s, int64(i+1), r, 0, series(fmt.Sprintf("metric %d", i%3), 10*i, i+1))
+		appendPoints(t, s, int64(i+1), r, 0, makeSeries(fmt.Sprintf("metric %d", i%3), 10*i, i+1))
 	}
 	for i, r := range refs {
-		verifyAttempt(t, s, r, series(fmt.Sprintf("metric %d", i%3), 10*i, i+1))
+		verifyAttempt(t, s, r, makeSeries(fmt.Sprintf("metric %d", i%3), 10*i, i+1))
 	}
 }
 
-func testByName(t *testing.T, s coordinator.MetricStore) {
+func testMetricsReadInNameOrder(t *testing.T, s coordinator.MetricStore) {
 	var points []sweeps.Point
 	for _, name := range []string{"z", "a", "m", "a/b", "Z", "é", "loss", "loss2"} {
-		points = append(points, series(name, len(points), 2)...)
+		points = append(points, makeSeries(name, len(points), 2)...)
 	}
 	// Recorded one by one and interleaved, read series by series.
 	rand.New(rand.NewPCG(3, 3)).Shuffle(len(points), func(i, j int) { points[i], points[j] = points[j], points[i] })
@@ -302,8 +302,8 @@ func testByName(t *testing.T, s coordinator.MetricStore) {
 	verifyAttempt(t, s, attemptOne, points)
 }
 
-func testStop(t *testing.T, s coordinator.MetricStore) {
-	points := append(series("a", 0, 3000), series("b", 0, 10)...)
+func testReadStopsEarly(t *testing.T, s coordinator.MetricStore) {
+	points := append(makeSeries("a", 0, 3000), makeSeries("b", 0, 10)...)
 	appendPoints(t, s, 3010, attemptOne, 0, points)
 	for _, metric := range []string{"", "a"} {
 		for _, stop := range []int{1, 2, 1023, 1024, 1025, 3000} {
@@ -311,13 +311,13 @@ func testStop(t *testing.T, s coordinator.MetricStore) {
 			if err := s.Read(attemptOne, metric, func(sweeps.Point) bool { seen++; return seen < stop }); err != nil {
 				t.Fatal(err)
 			}
-			equal(t, "points before the stop", seen, stop)
+			assertEqual(t, "points before the stop", seen, stop)
 		}
 	}
 }
 
 func testPointCopies(t *testing.T, s coordinator.MetricStore) {
-	points := series("loss", 0, 10)
+	points := makeSeries("loss", 0, 10)
 	given := slices.Clone(points)
 	appendPoints(t, s, 6, attemptOne, 0, given[:6])
 	clear(given[:6])
@@ -326,10 +326,10 @@ func testPointCopies(t *testing.T, s coordinator.MetricStore) {
 	verifyAttempt(t, s, attemptOne, points)
 }
 
-func testLong(t *testing.T, s coordinator.MetricStore) {
+func testLongSeries(t *testing.T, s coordinator.MetricStore) {
 	r := rand.New(rand.NewPCG(5, 5))
 	noise := make([]sweeps.Point, 9000)
-	at := epoch.Truncate(time.Millisecond)
+	at := baseTime.Truncate(time.Millisecond)
 	for i := range noise {
 		at = at.Add(time.Duration(40+r.IntN(20)) * time.Millisecond)
 		value := math.Exp(-float64(i)/3000) + 0.1*r.NormFloat64()
@@ -367,7 +367,7 @@ func testManyMetrics(t *testing.T, s coordinator.MetricStore) {
 	var points []sweeps.Point
 	for step := range 3 {
 		for m := range 300 {
-			points = append(points, series(fmt.Sprintf("layer %d", m), step, 1)...)
+			points = append(points, makeSeries(fmt.Sprintf("layer %d", m), step, 1)...)
 		}
 	}
 	appendPoints(t, s, 450, attemptOne, 0, points[:450])
@@ -377,7 +377,7 @@ func testManyMetrics(t *testing.T, s coordinator.MetricStore) {
 
 func testConcurrentAppends(t *testing.T, s coordinator.MetricStore) {
 	const writers, total, size = 4, 1200, 60
-	points := series("loss", 0, total)
+	points := makeSeries("loss", 0, total)
 	var wg sync.WaitGroup
 	for w := range writers {
 		r := ref("s1", int64(w/2), 1) // two writers send the same points
@@ -418,7 +418,7 @@ func testReopenMetrics(t *testing.T, open func(t *testing.T, home string) coordi
 	for round := range 4 {
 		s := open(t, home)
 		verifyAttempt(t, s, attemptOne, points)
-		more := append(series("loss", round*700, 700), series(fmt.Sprintf("metric %d", round), 0, 5)...)
+		more := append(makeSeries("loss", round*700, 700), makeSeries(fmt.Sprintf("metric %d", round), 0, 5)...)
 		first := int64(len(points))
 		points = append(points, more...)
 		appendPoints(t, s, int64(len(points)), attemptOne, first, more)

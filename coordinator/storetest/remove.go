@@ -11,20 +11,20 @@ import (
 	"swath/sweeps"
 )
 
-func testRemoved(t *testing.T, s coordinator.Store) {
+func testRemovedSweepIsGone(t *testing.T, s coordinator.Store) {
 	const rows = 2500 // more than one commit deletes
-	var of []any
+	var records []any
 	for i := range int64(rows) {
 		tr := newTrial("a", i, sweeps.TrialFinished)
 		tr.ID = sweeps.TrialID(fmt.Sprintf("%016x", i))
 		tr.Checkpoints = []sweeps.Checkpoint{{Attempt: 1, Digest: "d"}}
-		of = append(of, tr)
+		records = append(records, tr)
 	}
 	a := newSweep("a", 0)
-	commit(t, s, append([]any{a, newSweep("b", 1)}, of...)...)
-	took := newTrial("b", 0, sweeps.TrialFinished)
-	took.ID, took.ReusedFrom = "0000000000000003", sweeps.Origin{AttemptRef: ref("a", 3, 1), SweepName: "name"}
-	commit(t, s, took)
+	commit(t, s, append([]any{a, newSweep("b", 1)}, records...)...)
+	reuser := newTrial("b", 0, sweeps.TrialFinished)
+	reuser.ID, reuser.ReusedFrom = "0000000000000003", sweeps.Origin{AttemptRef: ref("a", 3, 1), SweepName: "name"}
+	commit(t, s, reuser)
 
 	// Sweep b reused a result of a. It is removed first, in the same commit that writes one of its records again.
 	remove := func(c dispatch.Changes) {
@@ -33,14 +33,14 @@ func testRemoved(t *testing.T, s coordinator.Store) {
 			t.Fatal(err)
 		}
 	}
-	remove(dispatch.Changes{Trials: []*sweeps.Trial{took}, Removed: []sweeps.SweepID{"b"}})
+	remove(dispatch.Changes{Trials: []*sweeps.Trial{reuser}, Removed: []sweeps.SweepID{"b"}})
 	reusers, err := s.Reusers("a")
 	if err != nil || len(reusers) != 0 {
 		t.Errorf("reusers of a: %v, error %v", reusers, err)
 	}
 	remove(dispatch.Changes{Removed: []sweeps.SweepID{"a", "nobody"}})
 
-	gone := func(when string) {
+	expectGone := func(when string) {
 		t.Helper()
 		list, err := s.Sweeps()
 		if err != nil || len(list) != 0 {
@@ -67,7 +67,7 @@ func testRemoved(t *testing.T, s coordinator.Store) {
 			t.Errorf("%s: finished %v, error %v", when, found, err)
 		}
 	}
-	gone("before the purge")
+	expectGone("before the purge")
 	left, err := s.Removed()
 	if err != nil || len(left) != 2 {
 		t.Errorf("to be purged: %v, error %v", left, err)
@@ -77,7 +77,7 @@ func testRemoved(t *testing.T, s coordinator.Store) {
 			t.Fatal(err)
 		}
 	}
-	gone("after the purge")
+	expectGone("after the purge")
 	if left, err := s.Removed(); err != nil || len(left) != 0 {
 		t.Errorf("still to be purged: %v, error %v", left, err)
 	}
@@ -101,10 +101,10 @@ func testRemovedPoints(t *testing.T, s coordinator.MetricStore) {
 	var batches []curves.Batch
 	for i := range int64(1200) { // a thousand attempts of three series: more than one commit deletes
 		batches = append(batches, curves.Batch{Ref: ref("a", i, 1), Points: []sweeps.Point{
-			{Metric: "x", Step: 1, Value: 1, Time: epoch}, {Metric: "y", Step: 1, Value: 1, Time: epoch}, {Metric: "z", Step: 1, Value: 1, Time: epoch},
+			{Metric: "x", Step: 1, Value: 1, Time: baseTime}, {Metric: "y", Step: 1, Value: 1, Time: baseTime}, {Metric: "z", Step: 1, Value: 1, Time: baseTime},
 		}})
 	}
-	batches = append(batches, curves.Batch{Ref: ref("b", 0, 1), Points: []sweeps.Point{{Metric: "x", Step: 1, Value: 7, Time: epoch}}})
+	batches = append(batches, curves.Batch{Ref: ref("b", 0, 1), Points: []sweeps.Point{{Metric: "x", Step: 1, Value: 7, Time: baseTime}}})
 	if _, err := s.Append(batches); err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"swath/sweeps"
 )
 
-func testFinished(t *testing.T, s coordinator.Store) {
+func testFindFinishedTrials(t *testing.T, s coordinator.Store) {
 	trial := func(sweep sweeps.SweepID, index int64, id sweeps.TrialID, state sweeps.TrialState) *sweeps.Trial {
 		tr := newTrial(sweep, index, state)
 		tr.ID = id
@@ -52,13 +52,13 @@ func testFinished(t *testing.T, s coordinator.Store) {
 				got += tr.String() + " "
 			}
 		}
-		equal(t, fmt.Sprintf("finished %v of %v", test.ids, test.of), got, test.want)
+		assertEqual(t, fmt.Sprintf("finished %v of %v", test.ids, test.of), got, test.want)
 	}
 	found, err := s.Finished([]sweeps.TrialID{"33"}, all)
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, "the row", found, trials(t, s, "a", 2))
+	assertEqual(t, "the row", found, readTrials(t, s, "a", 2))
 	// The trial is found once it has finished. The other trial is still found.
 	commit(t, s, trial("c", 11, "4444", done))
 	found, err = s.Finished([]sweeps.TrialID{"4444", "33"}, all)
@@ -68,7 +68,7 @@ func testFinished(t *testing.T, s coordinator.Store) {
 }
 
 // Finished returns the same as a scan of all rows.
-func testFinishedModel(t *testing.T, s coordinator.Store) {
+func testFinishedMatchesFullScan(t *testing.T, s coordinator.Store) {
 	r := rand.New(rand.NewPCG(3, 3))
 	states := sweeps.TrialStates()
 	var ids []sweeps.TrialID
@@ -128,6 +128,6 @@ func testReusers(t *testing.T, s coordinator.Store) {
 			t.Fatal(err)
 		}
 		slices.Sort(got)
-		equal(t, fmt.Sprintf("reusers of %q", id), got, want)
+		assertEqual(t, fmt.Sprintf("reusers of %q", id), got, want)
 	}
 }

@@ -27,31 +27,31 @@ func TestStore(t *testing.T, open func(t *testing.T, home string) coordinator.St
 	}{
 		{"EmptyStoreAnswers", testEmpty},
 		{"EveryFieldSurvives", testEveryField},
-		{"FloatsSurvive", testFloats},
-		{"LaterRecordReplacesEarlier", testReplace},
+		{"FloatsSurvive", testFloatsRoundTrip},
+		{"LaterRecordReplacesEarlier", testLaterRecordReplacesEarlier},
 		{"SweepsAreInOrderOfCreation", testSweepOrder},
 		{"SweepIsFoundByIDThenName", testSweepByName},
 		{"TrialsAreInOrderOfIndex", testTrialOrder},
-		{"SweepsDoNotMix", testSeparate},
-		{"LiveIsThePendingAndRunning", testLive},
-		{"LiveAgreesWithTrials", testLiveModel},
+		{"SweepsDoNotMix", testSweepsAreIsolated},
+		{"LiveIsThePendingAndRunning", testLiveTrials},
+		{"LiveAgreesWithTrials", testLiveMatchesFullScan},
 		{"ColumnsAgreeWithTrials", testColumns},
 		{"CheckpointedHasThoseWithCheckpoints", testCheckpointed},
-		{"TrialIsFoundByPrefix", testFind},
-		{"FinishedTrialIsFound", testFinished},
-		{"FinishedAgreesWithTrials", testFinishedModel},
+		{"TrialIsFoundByPrefix", testFindTrialByPrefix},
+		{"FinishedTrialIsFound", testFindFinishedTrials},
+		{"FinishedAgreesWithTrials", testFinishedMatchesFullScan},
 		{"ReusersAreKnown", testReusers},
-		{"RemovedSweepIsGone", testRemoved},
-		{"RemeasuredTrialsHaveOtherMetrics", testRemeasured},
-		{"WorkersStayAside", testAside},
+		{"RemovedSweepIsGone", testRemovedSweepIsGone},
+		{"RemeasuredTrialsHaveOtherMetrics", testReplacedMetrics},
+		{"WorkersStayCordoned", testCordonedWorkers},
 		{"SourceTextGoesWithItsSweep", testSourceText},
 		{"SweepFilesAreReplaced", testSweepFiles},
-		{"PeopleUse", testPeople},
-		{"Acts", testAuditLog},
-		{"Marks", testAnnotations},
-		{"CommitIsAllOrNone", testAllOrNone},
-		{"RecordsAreCopied", testCopies},
-		{"ReadersSeeWhatWasCommitted", testReaders},
+		{"UserUsage", testUserUsage},
+		{"AuditLog", testAuditLog},
+		{"Annotations", testAnnotations},
+		{"CommitIsAllOrNone", testCommitIsAtomic},
+		{"RecordsAreCopied", testRecordsAreCopied},
+		{"ReadersSeeWhatWasCommitted", testConcurrentReaders},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -93,7 +93,7 @@ func newSweep(id sweeps.SweepID, after time.Duration) *sweeps.Sweep {
 	return &sweeps.Sweep{
 		Data: []sweeps.Data{{Path: "faces", Digest: "d", Stamp: "s", File: "f", Source: "/srv", Size: 1 << 40, Files: 7}},
 		ID:   id, Name: "name of " + string(id), Source: []byte("method: grid\n"), State: sweeps.SweepRunning,
-		Created: epoch.Add(after), Ran: after,
+		Created: baseTime.Add(after), Ran: after,
 	}
 }
 
@@ -102,12 +102,12 @@ func newTrial(sweep sweeps.SweepID, index int64, state sweeps.TrialState) *sweep
 		TrialKey: sweeps.TrialKey{Sweep: sweep, Index: index},
 		ID:       sweeps.TrialID(fmt.Sprintf("%016x", uint64(index+1)*0x9e3779b97f4a7c15)),
 		Params:   sweeps.Params{"i": index}, State: state, Attempt: 1,
-		Worker: "w1", WorkerName: "host", Assigned: epoch,
+		Worker: "w1", WorkerName: "host", Assigned: baseTime,
 	}
 }
 
-// trials returns the sweep's rows from an index on.
-func trials(t *testing.T, s coordinator.Store, id sweeps.SweepID, from int64) []*sweeps.Trial {
+// readTrials returns the sweep's rows from an index on.
+func readTrials(t *testing.T, s coordinator.Store, id sweeps.SweepID, from int64) []*sweeps.Trial {
 	t.Helper()
 	var list []*sweeps.Trial
 	if err := s.Trials(id, from, func(r *sweeps.Trial) bool { list = append(list, r); return true }); err != nil {
@@ -116,7 +116,7 @@ func trials(t *testing.T, s coordinator.Store, id sweeps.SweepID, from int64) []
 	return list
 }
 
-func live(t *testing.T, s coordinator.Store, id sweeps.SweepID) []*sweeps.Trial {
+func readLiveTrials(t *testing.T, s coordinator.Store, id sweeps.SweepID) []*sweeps.Trial {
 	t.Helper()
 	var list []*sweeps.Trial
 	if err := s.Live(id, func(r *sweeps.Trial) bool { list = append(list, r); return true }); err != nil {
@@ -125,7 +125,7 @@ func live(t *testing.T, s coordinator.Store, id sweeps.SweepID) []*sweeps.Trial 
 	return list
 }
 
-func find(t *testing.T, s coordinator.Store, prefix string, limit int) []*sweeps.Trial {
+func findTrials(t *testing.T, s coordinator.Store, prefix string, limit int) []*sweeps.Trial {
 	t.Helper()
 	list, err := s.FindTrial(prefix, limit)
 	if err != nil {
@@ -134,7 +134,7 @@ func find(t *testing.T, s coordinator.Store, prefix string, limit int) []*sweeps
 	return list
 }
 
-func equal(t *testing.T, what string, got, want any) {
+func assertEqual(t *testing.T, what string, got, want any) {
 	t.Helper()
 	if diff := cmp.Diff(want, got, sameRecord); diff != "" {
 		t.Errorf("%s (-want +got):\n%s", what, diff)
@@ -151,9 +151,9 @@ func testEmpty(t *testing.T, s coordinator.Store) {
 	if _, err := s.Sweep(""); !errors.Is(err, sweeps.ErrNotFound) {
 		t.Errorf("sweep without a name: error %v, want ErrNotFound", err)
 	}
-	equal(t, "trials", len(trials(t, s, "nobody", 0)), 0)
-	equal(t, "live trials", len(live(t, s, "nobody")), 0)
-	equal(t, "found trials", len(find(t, s, "", 10)), 0)
+	assertEqual(t, "trials", len(readTrials(t, s, "nobody", 0)), 0)
+	assertEqual(t, "live trials", len(readLiveTrials(t, s, "nobody")), 0)
+	assertEqual(t, "found trials", len(findTrials(t, s, "", 10)), 0)
 	if err := s.Commit(dispatch.Changes{}); err != nil {
 		t.Errorf("commit of nothing: %v", err)
 	}
@@ -175,16 +175,16 @@ func testEveryField(t *testing.T, s coordinator.Store) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, "sweep", got, sw)
-	equal(t, "trials", trials(t, s, "s1", 0), []*sweeps.Trial{tr, bare})
-	equal(t, "live trials", live(t, s, "s1"), []*sweeps.Trial{tr, bare})
-	equal(t, "found trial", find(t, s, string(tr.ID), 10), []*sweeps.Trial{tr})
-	if r := trials(t, s, "s1", 8)[0]; !r.Started.IsZero() || !r.NotBefore.IsZero() {
+	assertEqual(t, "sweep", got, sw)
+	assertEqual(t, "trials", readTrials(t, s, "s1", 0), []*sweeps.Trial{tr, bare})
+	assertEqual(t, "live trials", readLiveTrials(t, s, "s1"), []*sweeps.Trial{tr, bare})
+	assertEqual(t, "found trial", findTrials(t, s, string(tr.ID), 10), []*sweeps.Trial{tr})
+	if r := readTrials(t, s, "s1", 8)[0]; !r.Started.IsZero() || !r.NotBefore.IsZero() {
 		t.Errorf("zero times came back as %v and %v", r.Started, r.NotBefore)
 	}
 }
 
-func testFloats(t *testing.T, s coordinator.Store) {
+func testFloatsRoundTrip(t *testing.T, s coordinator.Store) {
 	tr := newTrial("s1", 0, sweeps.TrialFinished)
 	tr.Metrics = map[string]sweeps.Summary{
 		"diverged": {Count: 3, Last: math.NaN(), Min: math.Inf(-1), Max: math.Inf(1)},
@@ -193,14 +193,14 @@ func testFloats(t *testing.T, s coordinator.Store) {
 		"":         {Count: 1 << 62},
 	}
 	commit(t, s, newSweep("s1", 0), tr)
-	got := trials(t, s, "s1", 0)
-	equal(t, "trial", got, []*sweeps.Trial{tr})
+	got := readTrials(t, s, "s1", 0)
+	assertEqual(t, "trial", got, []*sweeps.Trial{tr})
 	if !math.Signbit(got[0].Metrics["zero"].Last) {
 		t.Error("-0 came back as 0")
 	}
 }
 
-func testReplace(t *testing.T, s coordinator.Store) {
+func testLaterRecordReplacesEarlier(t *testing.T, s coordinator.Store) {
 	sw, tr := newSweep("s1", 0), newTrial("s1", 3, sweeps.TrialRunning)
 	commit(t, s, sw, tr)
 	sw, tr = sw.Clone(), cloneTrial(tr)
@@ -209,21 +209,21 @@ func testReplace(t *testing.T, s coordinator.Store) {
 	sw.Counts.Finished = 1
 	tr.State = sweeps.TrialFinished
 	tr.Outcome = sweeps.Outcome{Class: sweeps.ClassOK}
-	tr.Ended = epoch.Add(time.Minute)
+	tr.Ended = baseTime.Add(time.Minute)
 	commit(t, s, sw, tr)
 	list, err := s.Sweeps()
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, "sweeps", list, []*sweeps.Sweep{sw})
-	equal(t, "trials", trials(t, s, "s1", 0), []*sweeps.Trial{tr})
+	assertEqual(t, "sweeps", list, []*sweeps.Sweep{sw})
+	assertEqual(t, "trials", readTrials(t, s, "s1", 0), []*sweeps.Trial{tr})
 
 	// If a commit has two records of a trial, the later record counts.
 	first, second := cloneTrial(tr), cloneTrial(tr)
 	first.Attempt, second.Attempt = 2, 3
 	commit(t, s, first, second)
-	equal(t, "trials", trials(t, s, "s1", 0), []*sweeps.Trial{second})
-	equal(t, "found trials", find(t, s, string(tr.ID), 9), []*sweeps.Trial{second})
+	assertEqual(t, "trials", readTrials(t, s, "s1", 0), []*sweeps.Trial{second})
+	assertEqual(t, "found trials", findTrials(t, s, string(tr.ID), 9), []*sweeps.Trial{second})
 }
 
 func testSweepOrder(t *testing.T, s coordinator.Store) {
@@ -236,7 +236,7 @@ func testSweepOrder(t *testing.T, s coordinator.Store) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, "sweeps", list, []*sweeps.Sweep{early, twinA, twinB, late})
+	assertEqual(t, "sweeps", list, []*sweeps.Sweep{early, twinA, twinB, late})
 }
 
 func testSweepByName(t *testing.T, s coordinator.Store) {
@@ -249,7 +249,7 @@ func testSweepByName(t *testing.T, s coordinator.Store) {
 			t.Errorf("sweep %q: %v", query, err)
 			continue
 		}
-		equal(t, "sweep "+query, got, want)
+		assertEqual(t, "sweep "+query, got, want)
 	}
 	for _, query := range []string{"name of b", "name", "name of a ", "A", ""} {
 		if _, err := s.Sweep(query); !errors.Is(err, sweeps.ErrNotFound) {
@@ -288,21 +288,21 @@ func testTrialOrder(t *testing.T, s coordinator.Store) {
 				want = append(want, i)
 			}
 		}
-		for _, r := range trials(t, s, "s1", from) {
+		for _, r := range readTrials(t, s, "s1", from) {
 			got = append(got, r.Index)
 		}
-		equal(t, fmt.Sprintf("indices from %d", from), got, want)
+		assertEqual(t, fmt.Sprintf("indices from %d", from), got, want)
 	}
 	for _, stop := range []int{1, 2, 256, 257, 1000} {
 		seen := 0
 		if err := s.Trials("s1", 0, func(*sweeps.Trial) bool { seen++; return seen < stop }); err != nil {
 			t.Fatal(err)
 		}
-		equal(t, "rows before the stop", seen, stop)
+		assertEqual(t, "rows before the stop", seen, stop)
 	}
 }
 
-func testSeparate(t *testing.T, s coordinator.Store) {
+func testSweepsAreIsolated(t *testing.T, s coordinator.Store) {
 	// Some ids are prefixes of others: a store with careless keys would mix up their rows.
 	ids := []sweeps.SweepID{"s", "s1", "s10", "s1\x00", "t"}
 	var records []any
@@ -314,8 +314,8 @@ func testSeparate(t *testing.T, s coordinator.Store) {
 	}
 	commit(t, s, records...)
 	for i, id := range ids {
-		for _, list := range [][]*sweeps.Trial{trials(t, s, id, 0), live(t, s, id)} {
-			equal(t, fmt.Sprintf("rows of %q", id), len(list), i+1)
+		for _, list := range [][]*sweeps.Trial{readTrials(t, s, id, 0), readLiveTrials(t, s, id)} {
+			assertEqual(t, fmt.Sprintf("rows of %q", id), len(list), i+1)
 			for _, r := range list {
 				if r.Sweep != id {
 					t.Errorf("rows of %q: a row of %q", id, r.Sweep)
@@ -325,7 +325,7 @@ func testSeparate(t *testing.T, s coordinator.Store) {
 	}
 }
 
-func testLive(t *testing.T, s coordinator.Store) {
+func testLiveTrials(t *testing.T, s coordinator.Store) {
 	commit(t, s, newSweep("s1", 0))
 	want := []*sweeps.Trial{}
 	for i, state := range sweeps.TrialStates() {
@@ -335,20 +335,20 @@ func testLive(t *testing.T, s coordinator.Store) {
 			want = append(want, tr)
 		}
 	}
-	equal(t, "live trials", live(t, s, "s1"), want)
+	assertEqual(t, "live trials", readLiveTrials(t, s, "s1"), want)
 
 	// A rerun makes an ended trial live again.
 	again := newTrial("s1", 3, sweeps.TrialPending)
 	commit(t, s, again, newTrial("s1", 0, sweeps.TrialCancelled))
-	equal(t, "live trials", live(t, s, "s1"), []*sweeps.Trial{want[1], again})
+	assertEqual(t, "live trials", readLiveTrials(t, s, "s1"), []*sweeps.Trial{want[1], again})
 	seen := 0
 	if err := s.Live("s1", func(*sweeps.Trial) bool { seen++; return false }); err != nil {
 		t.Fatal(err)
 	}
-	equal(t, "rows before the stop", seen, 1)
+	assertEqual(t, "rows before the stop", seen, 1)
 }
 
-func testLiveModel(t *testing.T, s coordinator.Store) {
+func testLiveMatchesFullScan(t *testing.T, s coordinator.Store) {
 	r := rand.New(rand.NewPCG(7, 7))
 	commit(t, s, newSweep("s1", 0))
 	states := sweeps.TrialStates()
@@ -360,12 +360,12 @@ func testLiveModel(t *testing.T, s coordinator.Store) {
 		commit(t, s, records...)
 	}
 	var want []*sweeps.Trial
-	for _, tr := range trials(t, s, "s1", 0) {
+	for _, tr := range readTrials(t, s, "s1", 0) {
 		if !tr.State.Terminal() {
 			want = append(want, tr)
 		}
 	}
-	equal(t, "live trials", live(t, s, "s1"), want)
+	assertEqual(t, "live trials", readLiveTrials(t, s, "s1"), want)
 }
 
 func testCheckpointed(t *testing.T, s coordinator.Store) {
@@ -380,7 +380,7 @@ func testCheckpointed(t *testing.T, s coordinator.Store) {
 		}
 		return keys
 	}
-	equal(t, "rows of an empty store", list(), []string{})
+	assertEqual(t, "rows of an empty store", list(), []string{})
 	with := func(sweep sweeps.SweepID, index int64, state sweeps.TrialState, n int) *sweeps.Trial {
 		tr := newTrial(sweep, index, state)
 		for i := range n {
@@ -390,17 +390,17 @@ func testCheckpointed(t *testing.T, s coordinator.Store) {
 	}
 	commit(t, s, newSweep("a", 0), newSweep("b", time.Second), with("a", 3, sweeps.TrialRunning, 1), with("a", 1, sweeps.TrialFinished, 2),
 		with("a", 2, sweeps.TrialRunning, 0), with("b", 0, sweeps.TrialFailed, 1))
-	equal(t, "rows with checkpoints", list(), []string{"a/1:2", "a/3:1", "b/0:1"})
+	assertEqual(t, "rows with checkpoints", list(), []string{"a/1:2", "a/3:1", "b/0:1"})
 	commit(t, s, with("a", 3, sweeps.TrialFinished, 0), with("a", 2, sweeps.TrialRunning, 3))
-	equal(t, "rows with checkpoints", list(), []string{"a/1:2", "a/2:3", "b/0:1"})
+	assertEqual(t, "rows with checkpoints", list(), []string{"a/1:2", "a/2:3", "b/0:1"})
 	seen := 0
 	if err := s.Checkpointed(func(*sweeps.Trial) bool { seen++; return false }); err != nil {
 		t.Fatal(err)
 	}
-	equal(t, "rows before the stop", seen, 1)
+	assertEqual(t, "rows before the stop", seen, 1)
 }
 
-func testFind(t *testing.T, s coordinator.Store) {
+func testFindTrialByPrefix(t *testing.T, s coordinator.Store) {
 	trial := func(sweep sweeps.SweepID, index int64, id sweeps.TrialID) *sweeps.Trial {
 		tr := newTrial(sweep, index, sweeps.TrialFinished)
 		tr.ID = id
@@ -427,14 +427,14 @@ func testFind(t *testing.T, s coordinator.Store) {
 		{"ABCD", 9, ""},
 	} {
 		got := ""
-		for _, r := range find(t, s, test.prefix, test.limit) {
+		for _, r := range findTrials(t, s, test.prefix, test.limit) {
 			got += r.String() + " "
 		}
-		equal(t, fmt.Sprintf("at most %d trials of %q", test.limit, test.prefix), got, test.want)
+		assertEqual(t, fmt.Sprintf("at most %d trials of %q", test.limit, test.prefix), got, test.want)
 	}
 }
 
-func testRemeasured(t *testing.T, s coordinator.Store) {
+func testReplacedMetrics(t *testing.T, s coordinator.Store) {
 	ended, running := newTrial("s1", 0, sweeps.TrialFinished), newTrial("s1", 1, sweeps.TrialRunning)
 	ended.Outcome.Hint = sweeps.Remark("no loss")
 	commit(t, s, newSweep("s1", 0), ended, running)
@@ -453,10 +453,10 @@ func testRemeasured(t *testing.T, s coordinator.Store) {
 	}
 	want := *ended
 	want.Metrics, want.Outcome.Hint = metrics, sweeps.Hint{}
-	equal(t, "trials", trials(t, s, "s1", 0), []*sweeps.Trial{&want, running})
+	assertEqual(t, "trials", readTrials(t, s, "s1", 0), []*sweeps.Trial{&want, running})
 }
 
-func testAllOrNone(t *testing.T, s coordinator.Store) {
+func testCommitIsAtomic(t *testing.T, s coordinator.Store) {
 	sw, tr := newSweep("s1", 0), newTrial("s1", 0, sweeps.TrialRunning)
 	commit(t, s, sw, tr)
 	changed := sw.Clone()
@@ -474,13 +474,13 @@ func testAllOrNone(t *testing.T, s coordinator.Store) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, "sweeps", list, []*sweeps.Sweep{sw})
-	equal(t, "trials", trials(t, s, "s1", 0), []*sweeps.Trial{tr})
-	equal(t, "live trials", live(t, s, "s1"), []*sweeps.Trial{tr})
-	equal(t, "found trials", len(find(t, s, "", 9)), 1)
+	assertEqual(t, "sweeps", list, []*sweeps.Sweep{sw})
+	assertEqual(t, "trials", readTrials(t, s, "s1", 0), []*sweeps.Trial{tr})
+	assertEqual(t, "live trials", readLiveTrials(t, s, "s1"), []*sweeps.Trial{tr})
+	assertEqual(t, "found trials", len(findTrials(t, s, "", 9)), 1)
 }
 
-func testCopies(t *testing.T, s coordinator.Store) {
+func testRecordsAreCopied(t *testing.T, s coordinator.Store) {
 	sw, err := filledSweep("s1")
 	if err != nil {
 		t.Fatal(err)
@@ -504,14 +504,14 @@ func testCopies(t *testing.T, s coordinator.Store) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		rows := trials(t, s, "s1", 0)
-		equal(t, "sweep", got, wantSweep)
-		equal(t, "trials", rows, []*sweeps.Trial{wantTrial})
+		rows := readTrials(t, s, "s1", 0)
+		assertEqual(t, "sweep", got, wantSweep)
+		assertEqual(t, "trials", rows, []*sweeps.Trial{wantTrial})
 		spoil(got, rows[0])
 	}
 }
 
-func testReaders(t *testing.T, s coordinator.Store) {
+func testConcurrentReaders(t *testing.T, s coordinator.Store) {
 	const commits, perCommit = 60, 7
 	sw := newSweep("s1", 0)
 	commit(t, s, sw)
@@ -561,7 +561,7 @@ func testReaders(t *testing.T, s coordinator.Store) {
 	}
 	close(stop)
 	wg.Wait()
-	equal(t, "rows", len(trials(t, s, "s1", 0)), commits*perCommit)
+	assertEqual(t, "rows", len(readTrials(t, s, "s1", 0)), commits*perCommit)
 }
 
 func testReopen(t *testing.T, open func(t *testing.T, home string) coordinator.Store) {
@@ -574,10 +574,10 @@ func testReopen(t *testing.T, open func(t *testing.T, home string) coordinator.S
 		if err != nil {
 			t.Fatal(err)
 		}
-		equal(t, "sweeps", list, wantSweeps)
-		equal(t, "trials", trials(t, s, "s0", 0), wantTrials)
-		equal(t, "live trials", len(live(t, s, "s0")), len(wantTrials)/2)
-		equal(t, "found trials", len(find(t, s, "", 1000)), len(wantTrials))
+		assertEqual(t, "sweeps", list, wantSweeps)
+		assertEqual(t, "trials", readTrials(t, s, "s0", 0), wantTrials)
+		assertEqual(t, "live trials", len(readLiveTrials(t, s, "s0")), len(wantTrials)/2)
+		assertEqual(t, "found trials", len(findTrials(t, s, "", 1000)), len(wantTrials))
 	}
 	for round := range 4 {
 		s := open(t, home)

@@ -30,17 +30,19 @@ type artifact struct {
 	Kept   bool      `json:"kept"` // whether the coordinator has the content; otherwise only the worker has it
 }
 
-// shown maps the file types that a browser may display to their content types. Files of all other types are downloaded.
-var shown = map[string]string{
+// inlineContentTypes maps the file types that a browser may display to their content types. Files of all other types are downloaded.
+var inlineContentTypes = map[string]string{
 	".png": "image/png", ".jpg": "image/jpeg", ".jpeg": "image/jpeg", ".gif": "image/gif", ".webp": "image/webp", ".bmp": "image/bmp",
 	".avif": "image/avif", ".svg": "image/svg+xml", ".txt": "text/plain; charset=utf-8", ".log": "text/plain; charset=utf-8",
 }
 
-func typeOf(name string) string { return shown[strings.ToLower(path.Ext(name))] }
+func inlineContentType(name string) string {
+	return inlineContentTypes[strings.ToLower(path.Ext(name))]
+}
 
-// artifacts lists the files that a sweep's trials wrote. The parameter trials selects trials, such as trials=1,4-9.
-func (s *Server) artifacts(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	wanted, err := rangesOf(r.FormValue("trials"))
+// serveArtifactList lists the files that a sweep's trials wrote. The parameter trials selects trials, such as trials=1,4-9.
+func (s *Server) serveArtifactList(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	wanted, err := parseIndexRanges(r.FormValue("trials"))
 	if err != nil {
 		return err
 	}
@@ -55,15 +57,15 @@ func (s *Server) artifacts(w http.ResponseWriter, r *http.Request, c *coordinato
 		}
 		unit, step := a.Step()
 		out = append(out, artifact{
-			a.Index, a.Name, a.Series(), unit, step, strings.HasPrefix(typeOf(a.Name), "image/"), a.Size, a.Saved.UTC(), a.Worker, a.Kept,
+			a.Index, a.Name, a.Series(), unit, step, strings.HasPrefix(inlineContentType(a.Name), "image/"), a.Size, a.Saved.UTC(), a.Worker, a.Kept,
 		})
 	}
-	return answer(w, out)
+	return writeJSON(w, out)
 }
 
-// artifact sends the content of a file that a trial wrote. The file is not trusted: the sandbox policy keeps any script
+// serveArtifact sends the content of a file that a trial wrote. The file is not trusted: the sandbox policy keeps any script
 // in it from running.
-func (s *Server) artifact(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+func (s *Server) serveArtifact(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	t, err := c.FindTrial(r.PathValue("sweep") + "/" + r.PathValue("index"))
 	if err != nil {
 		return err
@@ -82,8 +84,8 @@ func (s *Server) artifact(w http.ResponseWriter, r *http.Request, c *coordinator
 	defer func() { _ = content.Close() }() // it was only read
 	h := w.Header()
 	h.Set("Content-Security-Policy", "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:")
-	h.Set("Content-Type", typeOf(name))
-	if typeOf(name) == "" {
+	h.Set("Content-Type", inlineContentType(name))
+	if inlineContentType(name) == "" {
 		h.Set("Content-Type", "application/octet-stream")
 		h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)}))
 	}
@@ -109,7 +111,7 @@ func (l indexRanges) has(index int64) bool {
 	return len(l) == 0
 }
 
-func rangesOf(list string) (indexRanges, error) {
+func parseIndexRanges(list string) (indexRanges, error) {
 	if list == "" {
 		return nil, nil
 	}
@@ -122,13 +124,13 @@ func rangesOf(list string) (indexRanges, error) {
 		from, err := strconv.ParseInt(first, 10, 64)
 		to, err2 := strconv.ParseInt(last, 10, 64)
 		if err != nil || err2 != nil || from < 0 || to < from {
-			return nil, wrongTrials(list)
+			return nil, invalidTrialListError(list)
 		}
 		out = append(out, indexRange{from, to})
 	}
 	return out, nil
 }
 
-func wrongTrials(list string) error {
+func invalidTrialListError(list string) error {
 	return fmt.Errorf("%w: trials=%s: expected indices and ranges, such as 1,4-9", sweeps.ErrInvalid, list)
 }

@@ -16,7 +16,7 @@ import (
 //   2. a JSON header, padded with spaces so that the columns begin at a multiple of 8 bytes,
 //   3. the columns, 8 bytes a number.
 
-func answerNumbers(w http.ResponseWriter, header any, columns ...[]float64) error {
+func writeBinaryColumns(w http.ResponseWriter, header any, columns ...[]float64) error {
 	head, err := json.Marshal(header)
 	if err != nil {
 		return err

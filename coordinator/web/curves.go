@@ -24,16 +24,16 @@ type curveHeader struct {
 // maxCurves bounds the curves of an answer: more cannot be told apart in a figure.
 const maxCurves = 5000
 
-// curves sends the points of a metric, thinned to about as many as asked for: the curves look as with all points.
-func (s *Server) curves(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	points, err := number(r, "points")
+// serveCurves sends the points of a metric, thinned to about as many as asked for: the curves look as with all points.
+func (s *Server) serveCurves(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	points, err := intFormValue(r, "points")
 	if err != nil {
 		return err
 	}
 	if points == 0 {
 		points = 200
 	}
-	wanted, err := rangesOf(r.FormValue("trials"))
+	wanted, err := parseIndexRanges(r.FormValue("trials"))
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (s *Server) curves(w http.ResponseWriter, r *http.Request, c *coordinator.C
 	header := curvesHeader{Curves: []curveHeader{}}
 	var steps, values, times []float64
 	err = c.Curves(sw.ID, r.FormValue("metric"), indices, points, func(t *sweeps.Trial, curve []sweeps.Point) bool {
-		begun := begunOf(t, curve)
+		begun := curveStartTime(t, curve)
 		for _, p := range curve {
 			steps = append(steps, float64(p.Step))
 			values = append(values, p.Value)
@@ -68,11 +68,11 @@ func (s *Server) curves(w http.ResponseWriter, r *http.Request, c *coordinator.C
 	if err != nil {
 		return err
 	}
-	return answerNumbers(w, header, steps, values, times)
+	return writeBinaryColumns(w, header, steps, values, times)
 }
 
-// begunOf returns when the attempt began that recorded a curve.
-func begunOf(t *sweeps.Trial, curve []sweeps.Point) time.Time {
+// curveStartTime returns when the attempt began that recorded a curve.
+func curveStartTime(t *sweeps.Trial, curve []sweeps.Point) time.Time {
 	if t.Started.IsZero() || curve[0].Time.Before(t.Started) {
 		return curve[0].Time
 	}

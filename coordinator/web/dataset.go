@@ -18,14 +18,14 @@ import (
 type dataset struct {
 	*results.Dataset
 	source      results.Source
-	from        *coordinator.Coordinator // the coordinator that was read; another coordinator needs a new dataset, as the old one's files may be closed
+	coordinator *coordinator.Coordinator // the coordinator that was read; another coordinator needs a new dataset, as the old one's files may be closed
 	sweep       *sweeps.Sweep
 	file        *spec.Spec
 	annotations map[int64]sweeps.Annotation
 	parts       []*dataset // of a joint dataset: one for each of its sweeps
-	read        time.Time
+	readAt      time.Time
 
-	rest budget // while it lasts, the trials of a running sweep are not read again
+	throttle throttle // while it lasts, the trials of a running sweep are not read again
 
 	answers memo.Cache[string, *cachedAnswer] // by question; pages mostly ask the same
 }
@@ -39,72 +39,72 @@ type cachedAnswer struct {
 
 // memoize returns the cached answer to a question about the trials, or computes it. So ten open pages cost little more
 // than one.
-func memoize[T any](d *dataset, question string, ask func() (T, error)) (T, error) {
-	x := d.answers.Of(question, func() *cachedAnswer { return &cachedAnswer{} })
+func memoize[T any](d *dataset, key string, compute func() (T, error)) (T, error) {
+	x := d.answers.Of(key, func() *cachedAnswer { return &cachedAnswer{} })
 	x.once.Do(func() {
-		w := begin()
-		x.value, x.err = ask()
-		d.rest.spend(w.took())
+		w := startStopwatch()
+		x.value, x.err = compute()
+		d.throttle.addCooldownFor(w.busyTime())
 	})
 	value, _ := x.value.(T) // it has the type of the question
 	return value, x.err
 }
 
-// datasets caches the datasets that were used last.
-type datasets struct {
-	mu    sync.Mutex
-	bySID map[sweeps.SweepID]*slot
+// datasetCache caches the datasets that were used last.
+type datasetCache struct {
+	mu      sync.Mutex
+	bySweep map[sweeps.SweepID]*cacheEntry
 }
 
-// slot holds the dataset of a sweep. Of several requests for the same sweep, only one reads the trials.
-type slot struct {
-	mu   sync.Mutex
-	data *dataset
-	used time.Time
+// cacheEntry holds the dataset of a sweep. Of several requests for the same sweep, only one reads the trials.
+type cacheEntry struct {
+	mu      sync.Mutex
+	data    *dataset
+	lastUse time.Time
 }
 
-// keptSweeps bounds the cached datasets. A page asks about the same sweeps again and again.
-const keptSweeps = 16
+// maxCachedDatasets bounds the cached datasets. A page asks about the same sweeps again and again.
+const maxCachedDatasets = 16
 
-func (d *datasets) slot(id sweeps.SweepID) *slot {
+func (d *datasetCache) entryFor(id sweeps.SweepID) *cacheEntry {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.bySID == nil {
-		d.bySID = map[sweeps.SweepID]*slot{}
+	if d.bySweep == nil {
+		d.bySweep = map[sweeps.SweepID]*cacheEntry{}
 	}
-	p := d.bySID[id]
+	p := d.bySweep[id]
 	if p == nil {
-		if len(d.bySID) >= keptSweeps {
+		if len(d.bySweep) >= maxCachedDatasets {
 			var oldest sweeps.SweepID
-			for other, p := range d.bySID {
-				if oldest == "" || p.used.Before(d.bySID[oldest].used) {
+			for other, p := range d.bySweep {
+				if oldest == "" || p.lastUse.Before(d.bySweep[oldest].lastUse) {
 					oldest = other
 				}
 			}
-			delete(d.bySID, oldest)
+			delete(d.bySweep, oldest)
 		}
-		p = &slot{}
-		d.bySID[id] = p
+		p = &cacheEntry{}
+		d.bySweep[id] = p
 	}
-	p.used = time.Now()
+	p.lastUse = time.Now()
 	return p
 }
 
-func (d *datasets) forget() {
+func (d *datasetCache) clear() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	clear(d.bySID)
+	clear(d.bySweep)
 }
 
-// freshFor is the age up to which the trials of a running sweep are always reused. A page that lacks some trials asks
+// minDatasetLifetime is the age up to which the trials of a running sweep are always reused. A page that lacks some trials asks
 // again.
-const freshFor = time.Second
+const minDatasetLifetime = time.Second
 
 // get returns the trials of a sweep, or of several whose names are separated by commas. The trials of a running sweep may
-// be out of date: they are read again when they are older than freshFor and the dataset's rest is over. See budget.
-func (d *datasets) get(c *coordinator.Coordinator, name string) (*dataset, error) {
+// be out of date: they are read again when they are older than minDatasetLifetime and the dataset's rest is over. See throttle.
+func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, error) {
 	if names := strings.Split(name, ","); len(names) > 1 {
-		return d.joint(c, names)
+		return d.getCombined(c, names)
 	}
 	sw, err := c.Record(sweeps.SweepID(name))
 	if err != nil {
@@ -114,17 +114,17 @@ func (d *datasets) get(c *coordinator.Coordinator, name string) (*dataset, error
 	if err != nil {
 		return nil, err
 	}
-	p := d.slot(sw.ID)
+	p := d.entryFor(sw.ID)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if old := p.data; old != nil && old.from == c && reflect.DeepEqual(old.annotations, annotations) && old.isRecentEnough(sw) {
+	if old := p.data; old != nil && old.coordinator == c && reflect.DeepEqual(old.annotations, annotations) && old.isRecentEnough(sw) {
 		return old, nil
 	}
 	file, err := spec.Parse(sw.Source, sw.File)
 	if err != nil {
 		return nil, err
 	}
-	w := begin()
+	w := startStopwatch()
 	batches, err := c.AllColumns(sw)
 	if err != nil {
 		return nil, err
@@ -139,15 +139,15 @@ func (d *datasets) get(c *coordinator.Coordinator, name string) (*dataset, error
 			return c.EachPoint(sweeps.TrialKey{Sweep: sw.ID, Index: index}, metric, fn)
 		},
 	}
-	next := &dataset{Dataset: results.NewDataset(source, w.begun), source: source, from: c, sweep: sw, file: file, annotations: annotations, read: time.Now()}
-	next.rest.spend(w.took())
+	next := &dataset{Dataset: results.NewDataset(source, w.startTime), source: source, coordinator: c, sweep: sw, file: file, annotations: annotations, readAt: time.Now()}
+	next.throttle.addCooldownFor(w.busyTime())
 	p.data = next
 	return next, nil
 }
 
-// joint returns the trials of several sweeps as one dataset. It is kept until one of the sweeps is read again.
-func (d *datasets) joint(c *coordinator.Coordinator, names []string) (*dataset, error) {
-	next := &dataset{read: time.Now()}
+// getCombined returns the trials of several sweeps as one dataset. It is kept until one of the sweeps is read again.
+func (d *datasetCache) getCombined(c *coordinator.Coordinator, names []string) (*dataset, error) {
+	next := &dataset{readAt: time.Now()}
 	var sources []results.Source
 	var ids []string
 	for _, name := range names {
@@ -162,11 +162,11 @@ func (d *datasets) joint(c *coordinator.Coordinator, names []string) (*dataset, 
 		sources = append(sources, part.source)
 		ids = append(ids, string(part.sweep.ID))
 	}
-	p := d.slot(sweeps.SweepID(strings.Join(ids, ",")))
+	p := d.entryFor(sweeps.SweepID(strings.Join(ids, ",")))
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.data == nil || !slices.Equal(p.data.parts, next.parts) {
-		next.Dataset, next.file = results.JointDataset(sources, next.read), next.parts[0].file
+		next.Dataset, next.file = results.JointDataset(sources, next.readAt), next.parts[0].file
 		p.data = next
 	}
 	return p.data, nil
@@ -175,13 +175,13 @@ func (d *datasets) joint(c *coordinator.Coordinator, names []string) (*dataset, 
 // isRecentEnough reports whether the dataset may still answer questions about the sweep.
 func (d *dataset) isRecentEnough(sw *sweeps.Sweep) bool {
 	if sw.State.Terminal() {
-		return d.same(sw)
+		return d.isFinalAndUnchanged(sw)
 	}
-	return time.Since(d.read) < freshFor || d.rest.left() > 0
+	return time.Since(d.readAt) < minDatasetLifetime || d.throttle.remainingCooldown() > 0
 }
 
-// same reports whether the sweep has ended, and has not changed since its trials were read.
-func (d *dataset) same(sw *sweeps.Sweep) bool {
-	was := d.sweep
-	return sw.State.Terminal() && sw.Counts.Running == 0 && was.Counts == sw.Counts && was.Ended.Equal(sw.Ended) && len(was.Reread) == len(sw.Reread) && len(was.Versions) == len(sw.Versions)
+// isFinalAndUnchanged reports whether the sweep has ended, and has not changed since its trials were read.
+func (d *dataset) isFinalAndUnchanged(sw *sweeps.Sweep) bool {
+	cached := d.sweep
+	return sw.State.Terminal() && sw.Counts.Running == 0 && cached.Counts == sw.Counts && cached.Ended.Equal(sw.Ended) && len(cached.Reread) == len(sw.Reread) && len(cached.Versions) == len(sw.Versions)
 }

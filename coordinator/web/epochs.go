@@ -16,8 +16,8 @@ var (
 	numberedStep  = lazyregexp.New(`(?i)(step|iter|iteration|round|episode)s?['"]?[ :=\[#]*\d`)
 )
 
-// countsEpochs reports whether the steps of the objective are epochs.
-func countsEpochs(ctx context.Context, c *coordinator.Coordinator, id sweeps.SweepID, file *spec.Spec, from *sweeps.MetricSource) bool {
+// stepsAreEpochs reports whether the steps of the objective are epochs.
+func stepsAreEpochs(ctx context.Context, c *coordinator.Coordinator, id sweeps.SweepID, file *spec.Spec, from *sweeps.MetricSource) bool {
 	switch {
 	case file.Trainer != "":
 		return file.Trainer == "vit" // dcgan reports every few batches
@@ -27,11 +27,11 @@ func countsEpochs(ctx context.Context, c *coordinator.Coordinator, id sweeps.Swe
 		return true
 	}
 	// A line without a step belongs to the epoch that an earlier line has announced.
-	const most = 64 << 10
+	const maxBytes = 64 << 10
 	found, read := false, 0
 	_ = c.Log(ctx, fmt.Sprintf("%s/%d", id, from.Trial), 0, 0, false, func(_ int, _ string, data []byte) bool { // without output, steps keep their name
 		found, read = numberedEpoch().Match(data), read+len(data)
-		return !found && read < most
+		return !found && read < maxBytes
 	})
 	return found
 }

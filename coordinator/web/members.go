@@ -17,14 +17,14 @@ import (
 // On an address that other machines can reach, the dashboard answers only members. A user opens the address that swath
 // prints, which contains a token, and gets a cookie for it. A program authenticates with a member's certificate.
 
-// ranks are the roles that may use the dashboard. Each role includes the rights of the roles before it.
-var ranks = []sweeps.Role{sweeps.RoleViewer, sweeps.RoleUser, sweeps.RoleAdmin, sweeps.RoleOwner}
+// roleOrder are the roles that may use the dashboard. Each role includes the rights of the roles before it.
+var roleOrder = []sweeps.Role{sweeps.RoleViewer, sweeps.RoleUser, sweeps.RoleAdmin, sweeps.RoleOwner}
 
 // These response headers have the role and the name of the user, so that the page knows what the user may do, and whose sweeps are
 // another user's. The name is escaped as in a URL.
 const (
-	roleHeader   = "Swath-Role"
-	personHeader = "Swath-Person"
+	roleHeader = "Swath-Role"
+	userHeader = "Swath-Person"
 )
 
 // anyAccount is in place of a role: on loopback, every account of the machine may send the request.
@@ -32,13 +32,13 @@ const anyAccount sweeps.Role = ""
 
 type accountKey struct{}
 
-// caller returns the member who sent a request. The owner is whoever has this process's account; without members and accounts, it is
+// authenticate returns the member who sent a request. The owner is whoever has this process's account; without members and accounts, it is
 // every caller.
-func (s *Server) caller(r *http.Request) (sweeps.Member, error) {
+func (s *Server) authenticate(r *http.Request) (sweeps.Member, error) {
 	var account access.Account
-	usesAccount := (s.opt.OwnAccount && s.direct(r)) || s.opt.Access == nil
-	if look, ok := r.Context().Value(accountKey{}).(func() access.Account); ok && usesAccount {
-		account = look()
+	usesAccount := (s.opt.OwnAccount && s.bypassesProxy(r)) || s.opt.Access == nil
+	if lookUpAccount, ok := r.Context().Value(accountKey{}).(func() access.Account); ok && usesAccount {
+		account = lookUpAccount()
 	}
 	switch {
 	case s.opt.OwnAccount && account.Own(), !s.opt.OwnAccount && s.opt.Access == nil:
@@ -48,25 +48,25 @@ func (s *Server) caller(r *http.Request) (sweeps.Member, error) {
 	case r.TLS != nil && len(r.TLS.PeerCertificates) > 0:
 		return s.opt.Access.Caller(r.TLS.PeerCertificates)
 	}
-	shown := ""
-	if c, err := r.Cookie(s.cookie); err == nil {
-		shown = c.Value
+	cookie := ""
+	if c, err := r.Cookie(s.cookieName); err == nil {
+		cookie = c.Value
 	}
-	return s.opt.Access.Visitor(shown)
+	return s.opt.Access.Visitor(cookie)
 }
 
-// direct reports whether a request comes from this machine, and not through the reverse proxy. The proxy's account says nothing about its user.
-func (s *Server) direct(r *http.Request) bool {
+// bypassesProxy reports whether a request comes from this machine, and not through the reverse proxy. The proxy's account says nothing about its user.
+func (s *Server) bypassesProxy(r *http.Request) bool {
 	if s.opt.Public == nil {
 		return true
 	}
-	return !s.publicHost(r.Host) && net.ParseIP(hostName(r.RemoteAddr)).IsLoopback()
+	return !s.isPublicHost(r.Host) && net.ParseIP(hostName(r.RemoteAddr)).IsLoopback()
 }
 
 // Trusts reports whether a request may be passed on with the rights of this process's account.
 func (s *Server) Trusts(r *http.Request) bool {
-	m, err := s.caller(r)
-	return err == nil && s.acceptsHost(r.Host) && slices.Index(ranks, m.Role) >= slices.Index(ranks, sweeps.RoleAdmin)
+	m, err := s.authenticate(r)
+	return err == nil && s.acceptsHost(r.Host) && slices.Index(roleOrder, m.Role) >= slices.Index(roleOrder, sweeps.RoleAdmin)
 }
 
 type callerKey struct{}
@@ -77,42 +77,42 @@ func callerOf(r *http.Request) sweeps.Member {
 	return m
 }
 
-// asked is a request that is cancelled when its member is revoked.
-type asked struct{ cancel context.CancelFunc }
+// requestCanceler is a request that is cancelled when its member is revoked.
+type requestCanceler struct{ cancel context.CancelFunc }
 
 // Close implements io.Closer.
-func (a *asked) Close() error {
+func (a *requestCanceler) Close() error {
 	a.cancel()
 	return nil
 }
 
-// members passes a request on if its caller has at least the role least.
-func (s *Server) members(least sweeps.Role, next http.Handler) http.Handler {
+// requireRole passes a request on if its caller has at least the role least.
+func (s *Server) requireRole(minRole sweeps.Role, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		m, err := s.caller(r)
-		if least == anyAccount && s.opt.OwnAccount && s.direct(r) {
+		m, err := s.authenticate(r)
+		if minRole == anyAccount && s.opt.OwnAccount && s.bypassesProxy(r) {
 			err = nil
 		}
-		if err == nil && slices.Index(ranks, m.Role) < slices.Index(ranks, least) {
-			err = fmt.Errorf("%w: %s joined as %s, but this action requires the role %s", sweeps.ErrForbidden, m.Name, m.Role, least)
+		if err == nil && slices.Index(roleOrder, m.Role) < slices.Index(roleOrder, minRole) {
+			err = fmt.Errorf("%w: %s joined as %s, but this action requires the role %s", sweeps.ErrForbidden, m.Name, m.Role, minRole)
 		}
 		if err != nil {
-			fail(w, statusOf(err), plain(err))
+			writeError(w, httpStatusOf(err), messageWithoutClass(err))
 			return
 		}
 		w.Header().Set(roleHeader, string(m.Role))
-		w.Header().Set(personHeader, url.PathEscape(m.Name))
+		w.Header().Set(userHeader, url.PathEscape(m.Name))
 		ctx, cancel := context.WithCancel(context.WithValue(coordinator.As(r.Context(), m.Name), callerKey{}, m))
 		defer cancel()
 		if s.opt.Access != nil {
-			defer s.opt.Access.Attach(m.ID, &asked{cancel})()
+			defer s.opt.Access.Attach(m.ID, &requestCanceler{cancel})()
 		}
 		next.ServeHTTP(w, r.WithContext(ctx))
 	})
 }
 
-// login is the body of the first request from a new browser.
-type login struct {
+// loginRequest is the body of the first request from a new browser.
+type loginRequest struct {
 	Key  string `json:"key"`  // a token
 	Name string `json:"name"` // of the user, unless the token has one
 }
@@ -126,17 +126,17 @@ type member struct {
 // cookieLife is how long a browser keeps the cookie. The member's access may end earlier.
 const cookieLife = 90 * 24 * time.Hour
 
-// cookieWith returns the cookie of a member. Its path keeps it from the servers of other users behind the same reverse proxy.
-func (s *Server) cookieWith(secret string, maxAge int) *http.Cookie {
+// sessionCookie returns the cookie of a member. Its path keeps it from the servers of other users behind the same reverse proxy.
+func (s *Server) sessionCookie(secret string, maxAge int) *http.Cookie {
 	proxyUsesTLS := s.opt.Public != nil && s.opt.Public.Scheme == "https"
 	secure := !s.opt.OwnAccount || proxyUsesTLS
-	return &http.Cookie{Name: s.cookie, Value: secret, Path: prefixOf(s.opt.Public) + "/", MaxAge: maxAge, Secure: secure, HttpOnly: true, SameSite: http.SameSiteStrictMode}
+	return &http.Cookie{Name: s.cookieName, Value: secret, Path: pathPrefix(s.opt.Public) + "/", MaxAge: maxAge, Secure: secure, HttpOnly: true, SameSite: http.SameSiteStrictMode}
 }
 
-func (s *Server) login(w http.ResponseWriter, r *http.Request) {
+func (s *Server) handleLogin(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, 1<<16)
-	var in login
-	err := body(r, &in)
+	var in loginRequest
+	err := decodeBody(r, &in)
 	if err == nil && s.opt.Access == nil {
 		err = fmt.Errorf("%w: this dashboard is local and does not use authentication", sweeps.ErrConflict)
 	}
@@ -149,21 +149,21 @@ func (s *Server) login(w http.ResponseWriter, r *http.Request) {
 		m, secret, err = s.opt.Access.Visit(in.Key, in.Name)
 	}
 	if err != nil {
-		fail(w, statusOf(err), plain(err))
+		writeError(w, httpStatusOf(err), messageWithoutClass(err))
 		return
 	}
-	http.SetCookie(w, s.cookieWith(secret, int(cookieLife.Seconds())))
-	_ = answer(w, member{m.Name, m.Role}) // a struct of texts always encodes
+	http.SetCookie(w, s.sessionCookie(secret, int(cookieLife.Seconds())))
+	_ = writeJSON(w, member{m.Name, m.Role}) // a struct of texts always encodes
 }
 
-// logout ends the access of the browser that asks.
-func (s *Server) logout(w http.ResponseWriter, r *http.Request, _ *coordinator.Coordinator) error {
+// handleLogout ends the access of the browser that asks.
+func (s *Server) handleLogout(w http.ResponseWriter, r *http.Request, _ *coordinator.Coordinator) error {
 	m := callerOf(r)
 	if s.opt.Access != nil {
 		if err := s.opt.Access.Leave(m.ID); err != nil {
 			return err
 		}
 	}
-	http.SetCookie(w, s.cookieWith("", -1))
-	return answer(w, member{m.Name, m.Role})
+	http.SetCookie(w, s.sessionCookie("", -1))
+	return writeJSON(w, member{m.Name, m.Role})
 }

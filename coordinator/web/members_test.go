@@ -41,7 +41,7 @@ func TestMembers(t *testing.T) {
 	// A browser that has the authority's certificate trusts the page.
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM(members.Certificate())
-	browser := func() func(method, path, body string, want int, says string) (person string) {
+	browser := func() func(method, path, body string, want int, says string) (user string) {
 		jar, err := cookiejar.New(nil)
 		if err != nil {
 			t.Fatal(err)
@@ -85,17 +85,17 @@ func TestMembers(t *testing.T) {
 	guest("POST", "/api/sweeps/shapes/resume", "", 403, "anna joined as viewer")
 	guest("POST", "/api/plan", `{"source": ""}`, 403, "requires the role user")
 
-	person := browser()
-	person("POST", "/api/login", login(sweeps.RoleUser, "ben"), 200, "ben")
-	if name := person("POST", "/api/sweeps/shapes/resume", "", 200, "running"); name != "ben" {
+	user := browser()
+	user("POST", "/api/login", login(sweeps.RoleUser, "ben"), 200, "ben")
+	if name := user("POST", "/api/sweeps/shapes/resume", "", 200, "running"); name != "ben" {
 		t.Errorf("the page is told that %q uses it", name)
 	}
-	person("POST", "/api/workers/box/drain", "", 403, "requires the role admin")
+	user("POST", "/api/workers/box/drain", "", 403, "requires the role admin")
 
 	if _, _, err := members.Revoke("anna"); err != nil {
 		t.Fatal(err)
 	}
 	guest("GET", "/api/home", "", 401, "revoked")
-	person("DELETE", "/api/login", "", 200, "ben")
-	person("GET", "/api/home", "", 401, "requires authentication")
+	user("DELETE", "/api/login", "", 200, "ben")
+	user("GET", "/api/home", "", 401, "requires authentication")
 }

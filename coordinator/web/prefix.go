@@ -13,7 +13,7 @@ import (
 
 // UnderPrefix removes the path of the dashboard's public address from the requests that have it. public may be nil.
 func UnderPrefix(public *url.URL, next http.Handler) http.Handler {
-	prefix := prefixOf(public)
+	prefix := pathPrefix(public)
 	if prefix == "" {
 		return next
 	}
@@ -31,7 +31,7 @@ func UnderPrefix(public *url.URL, next http.Handler) http.Handler {
 	})
 }
 
-func prefixOf(public *url.URL) string {
+func pathPrefix(public *url.URL) string {
 	if public == nil {
 		return ""
 	}
@@ -41,9 +41,9 @@ func prefixOf(public *url.URL) string {
 // AtRootHeader is a request header that asks for a page that names its files by absolute paths. A proxy that changes the path sets it: see [RequireKey].
 const AtRootHeader = "Swath-At-Root"
 
-// pages serves the files of the dashboard. Addresses such as /sweep/NAME have no file: they get index.html, whose
+// staticFileHandler serves the files of the dashboard. Addresses such as /sweep/NAME have no file: they get index.html, whose
 // script reads the address.
-func pages(files fs.FS) http.Handler {
+func staticFileHandler(files fs.FS) http.Handler {
 	server := http.FileServerFS(files)
 	index, err := fs.ReadFile(files, "index.html")
 	if err != nil {

@@ -18,24 +18,24 @@ import (
 func RequireKey(key, addr string, next http.Handler) http.Handler {
 	_, port, _ := net.SplitHostPort(addr)
 	cookie := "swath-ui-" + port // browsers do not keep the cookies of ports apart
-	isKey := func(shown string) bool { return subtle.ConstantTimeCompare([]byte(shown), []byte(key)) == 1 }
+	isKey := func(presented string) bool { return subtle.ConstantTimeCompare([]byte(presented), []byte(key)) == 1 }
 	const refusal = "this dashboard requires the key at the end of the address that swath ui printed"
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		shown, err := r.Cookie(cookie)
+		presented, err := r.Cookie(cookie)
 		switch {
 		case r.Method == http.MethodPost && r.URL.Path == "/api/login":
-			var in login
+			var in loginRequest
 			r.Body = http.MaxBytesReader(w, r.Body, 1<<16)
-			if body(r, &in) != nil || !isKey(in.Key) {
-				fail(w, http.StatusUnauthorized, refusal)
+			if decodeBody(r, &in) != nil || !isKey(in.Key) {
+				writeError(w, http.StatusUnauthorized, refusal)
 				return
 			}
 			http.SetCookie(w, &http.Cookie{Name: cookie, Value: key, Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode})
-			_ = answer(w, member{Role: sweeps.RoleOwner}) // a struct of strings always encodes
-		case err == nil && isKey(shown.Value):
+			_ = writeJSON(w, member{Role: sweeps.RoleOwner}) // a struct of strings always encodes
+		case err == nil && isKey(presented.Value):
 			next.ServeHTTP(w, r)
 		case r.Method != http.MethodGet, strings.HasPrefix(r.URL.Path, "/api/"), r.URL.Path == "/metrics":
-			fail(w, http.StatusUnauthorized, refusal)
+			writeError(w, http.StatusUnauthorized, refusal)
 		default: // no path of the caller's choice reaches the dashboard, whatever routes its version has
 			page := r.Clone(r.Context())
 			page.URL = &url.URL{Path: "/"}
@@ -49,5 +49,5 @@ func RequireKey(key, addr string, next http.Handler) http.Handler {
 
 // Unavailable responds to a request that a proxy could not pass on.
 func Unavailable(w http.ResponseWriter, _ *http.Request, err error) {
-	fail(w, http.StatusServiceUnavailable, plain(err))
+	writeError(w, http.StatusServiceUnavailable, messageWithoutClass(err))
 }

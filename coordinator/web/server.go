@@ -51,13 +51,13 @@ type Options struct {
 
 // Server answers browsers and programs.
 type Server struct {
-	opt     Options
-	handler http.Handler
-	cookie  string // its name
-	data    datasets
-	feeds   feeds
-	budget  budget
-	end     farewell
+	opt        Options
+	handler    http.Handler
+	cookieName string // its name
+	datasets   datasetCache
+	feeds      feeds
+	throttle   throttle
+	shutdown   shutdownState
 }
 
 // New returns a server.
@@ -65,7 +65,7 @@ func New(opt Options) *Server {
 	if opt.Log == nil {
 		opt.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &Server{opt: opt, end: farewell{begun: make(chan struct{})}}
+	s := &Server{opt: opt, shutdown: shutdownState{signal: make(chan struct{})}}
 	mux := http.NewServeMux()
 	const viewer, user, admin = sweeps.RoleViewer, sweeps.RoleUser, sweeps.RoleAdmin
 	for _, x := range []struct {
@@ -73,45 +73,45 @@ func New(opt Options) *Server {
 		role    sweeps.Role // the lowest role that may send the request
 		handler handler
 	}{
-		{"GET /api/alive", viewer, s.alive},
-		{"GET /api/home", viewer, s.home},
-		{"GET /api/sweeps", viewer, s.sweeps},
-		{"POST /api/sweeps", user, s.submit},
-		{planRoute, user, s.plan},
-		{"GET /api/sweeps/{sweep}", viewer, s.sweep},
-		{removeRoute, user, s.remove},
-		{"POST /api/sweeps/{sweep}/{action}", user, s.act},
-		{"POST /api/sweeps/{sweep}/edit", user, s.edit},
-		{tagRoute, user, s.tag},
-		{"GET /api/sweeps/{sweep}/trials", viewer, s.trials},
-		{"GET /api/sweeps/{sweep}/trials/{index}", viewer, s.trial},
-		{"GET /api/sweeps/{sweep}/columns", viewer, s.columns},
-		{"GET /api/sweeps/{sweep}/match", viewer, s.match},
-		{"GET /api/sweeps/{sweep}/curves", viewer, s.curves},
-		{"GET /api/sweeps/{sweep}/means", viewer, s.means},
-		{"GET /api/sweeps/{sweep}/answer", viewer, s.answer},
-		{"GET /api/sweeps/{sweep}/changes", user, s.changes},
-		{"GET /api/sweeps/{sweep}/best", viewer, s.best},
-		{"GET /api/sweeps/{sweep}/models/{index}", viewer, s.model},
-		{"GET /api/sweeps/{sweep}/models/{index}/archive", viewer, s.modelArchive},
-		{"GET /api/sweeps/{sweep}/groups", viewer, s.groups},
-		{"GET /api/sweeps/{sweep}/importance", viewer, s.importance},
-		{"GET /api/sweeps/{sweep}/log/{index}", viewer, s.log},
-		{"GET /api/sweeps/{sweep}/artifacts", viewer, s.artifacts},
-		{"GET /api/sweeps/{sweep}/artifacts/{index}/{name...}", viewer, s.artifact},
-		{"GET /api/workers", viewer, s.workers},
-		{"POST /api/workers/{worker}/{action}", admin, s.admit},
-		{"GET /api/events", viewer, s.events},
-		{"DELETE /api/login", viewer, s.logout},
-		{"GET /metrics", anyAccount, s.metrics},
+		{"GET /api/alive", viewer, s.serveStatus},
+		{"GET /api/home", viewer, s.serveHomePage},
+		{"GET /api/sweeps", viewer, s.serveSweepList},
+		{"POST /api/sweeps", user, s.handleSubmit},
+		{planRoute, user, s.handlePlan},
+		{"GET /api/sweeps/{sweep}", viewer, s.serveSweepDetails},
+		{removeRoute, user, s.handleRemoveSweep},
+		{"POST /api/sweeps/{sweep}/{action}", user, s.handleSweepAction},
+		{"POST /api/sweeps/{sweep}/edit", user, s.handleEdit},
+		{tagRoute, user, s.handleTag},
+		{"GET /api/sweeps/{sweep}/trials", viewer, s.serveTrials},
+		{"GET /api/sweeps/{sweep}/trials/{index}", viewer, s.serveTrialDetails},
+		{"GET /api/sweeps/{sweep}/columns", viewer, s.serveColumns},
+		{"GET /api/sweeps/{sweep}/match", viewer, s.serveMatchingIndices},
+		{"GET /api/sweeps/{sweep}/curves", viewer, s.serveCurves},
+		{"GET /api/sweeps/{sweep}/means", viewer, s.serveMeanCurves},
+		{"GET /api/sweeps/{sweep}/answer", viewer, s.serveConclusion},
+		{"GET /api/sweeps/{sweep}/changes", user, s.serveSweepDifferences},
+		{"GET /api/sweeps/{sweep}/best", viewer, s.serveWinners},
+		{"GET /api/sweeps/{sweep}/models/{index}", viewer, s.serveModelInfo},
+		{"GET /api/sweeps/{sweep}/models/{index}/archive", viewer, s.serveModelArchive},
+		{"GET /api/sweeps/{sweep}/groups", viewer, s.serveSeedGroups},
+		{"GET /api/sweeps/{sweep}/importance", viewer, s.serveImportance},
+		{"GET /api/sweeps/{sweep}/log/{index}", viewer, s.serveLog},
+		{"GET /api/sweeps/{sweep}/artifacts", viewer, s.serveArtifactList},
+		{"GET /api/sweeps/{sweep}/artifacts/{index}/{name...}", viewer, s.serveArtifact},
+		{"GET /api/workers", viewer, s.serveWorkers},
+		{"POST /api/workers/{worker}/{action}", admin, s.handleDrainOrAdmit},
+		{"GET /api/events", viewer, s.serveEvents},
+		{"DELETE /api/login", viewer, s.handleLogout},
+		{"GET /metrics", anyAccount, s.servePrometheusMetrics},
 	} {
-		mux.Handle(x.pattern, s.members(x.role, s.with(x.handler)))
+		mux.Handle(x.pattern, s.requireRole(x.role, s.withCoordinator(x.handler)))
 	}
-	mux.HandleFunc("POST /api/login", s.login)
+	mux.HandleFunc("POST /api/login", s.handleLogin)
 	if opt.Access != nil {
-		s.cookie = "swath-" + opt.Access.Fingerprint()[:8] // several dashboards on one host get each other's cookies, so each needs its own name
+		s.cookieName = "swath-" + opt.Access.Fingerprint()[:8] // several dashboards on one host get each other's cookies, so each needs its own name
 		if !opt.OwnAccount {
-			s.cookie = "__Host-" + s.cookie // browsers take this prefix only over an encrypted connection
+			s.cookieName = "__Host-" + s.cookieName // browsers take this prefix only over an encrypted connection
 		}
 		mux.HandleFunc("GET /authority.crt", func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/x-x509-ca-cert")
@@ -120,21 +120,21 @@ func New(opt Options) *Server {
 	}
 	mux.HandleFunc("GET /openapi.json", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, static, "openapi.json") })
 	mux.HandleFunc("/api/", func(w http.ResponseWriter, r *http.Request) {
-		fail(w, http.StatusNotFound, "no such call: "+r.Method+" "+r.URL.Path+"; /openapi.json describes the API")
+		writeError(w, http.StatusNotFound, "no such call: "+r.Method+" "+r.URL.Path+"; /openapi.json describes the API")
 	})
 	files, err := fs.Sub(static, "static")
 	if err != nil {
 		panic(err) // the directory is embedded
 	}
-	mux.Handle("/", pages(files))
-	s.handler = s.guard(ownPages(mux))
+	mux.Handle("/", staticFileHandler(files))
+	s.handler = s.rejectUnknownHosts(rejectCrossSiteWrites(mux))
 	return s
 }
 
-// ownPages refuses changes that pages of other sites send. Browsers name the site in Sec-Fetch-Site, but leave that out if they reach
+// rejectCrossSiteWrites refuses changes that pages of other sites send. Browsers name the site in Sec-Fetch-Site, but leave that out if they reach
 // a proxy without encryption; and the proxy replaces the Host. Then JSON shows that the page is ours: before a browser sends the JSON
 // of another site's page, it asks this server, which never agrees.
-func ownPages(next http.Handler) http.Handler {
+func rejectCrossSiteWrites(next http.Handler) http.Handler {
 	others := http.NewCrossOriginProtection().Handler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Sec-Fetch-Site") == "" && r.Header.Get("Content-Type") == "application/json" {
@@ -151,21 +151,21 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.handler.ServeHTTP(w, r)
 }
 
-// policy is the content security policy: only scripts of this server run, so texts of users cannot.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; connect-src 'self'; " +
+// contentSecurityPolicy is the content security policy: only scripts of this server run, so texts of users cannot.
+const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
-// guard refuses requests that name an unknown host. Otherwise the page of another site could reach this port by DNS
+// rejectUnknownHosts refuses requests that name an unknown host. Otherwise the page of another site could reach this port by DNS
 // rebinding: the site's name server returns the address of this machine.
-func (s *Server) guard(next http.Handler) http.Handler {
+func (s *Server) rejectUnknownHosts(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
-		h.Set("Content-Security-Policy", policy)
+		h.Set("Content-Security-Policy", contentSecurityPolicy)
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		if !s.acceptsHost(r.Host) {
-			fail(w, http.StatusMisdirectedRequest, "this server is not "+r.Host+": open its page by the address that swath printed; hint: behind a reverse proxy, pass its address to --http-url")
+			writeError(w, http.StatusMisdirectedRequest, "this server is not "+r.Host+": open its page by the address that swath printed; hint: behind a reverse proxy, pass its address to --http-url")
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -175,17 +175,17 @@ func (s *Server) guard(next http.Handler) http.Handler {
 // acceptsHost reports whether a request with this Host header is answered.
 func (s *Server) acceptsHost(host string) bool {
 	onlyMembers := s.opt.Access != nil && !s.opt.OwnAccount // they have a cookie, which the page of another site does not get
-	return onlyMembers || s.knownHost(host) || s.publicHost(host)
+	return onlyMembers || s.isThisMachine(host) || s.isPublicHost(host)
 }
 
-// knownHost reports whether a Host header names this machine.
-func (s *Server) knownHost(host string) bool {
+// isThisMachine reports whether a Host header names this machine.
+func (s *Server) isThisMachine(host string) bool {
 	name := hostName(host)
 	return net.ParseIP(name) != nil || name == "localhost" || strings.HasSuffix(name, ".localhost") || slices.Contains(s.opt.Hosts, name)
 }
 
-// publicHost reports whether a Host header names the reverse proxy.
-func (s *Server) publicHost(host string) bool {
+// isPublicHost reports whether a Host header names the reverse proxy.
+func (s *Server) isPublicHost(host string) bool {
 	return s.opt.Public != nil && hostName(host) == hostName(s.opt.Public.Host)
 }
 
@@ -203,37 +203,37 @@ type handler func(w http.ResponseWriter, r *http.Request, c *coordinator.Coordin
 // maxBody bounds the body of a request: a sweep file and the options beside it.
 const maxBody = 8 << 20
 
-func (s *Server) with(h handler) http.Handler {
+func (s *Server) withCoordinator(h handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.Body = http.MaxBytesReader(w, r.Body, maxBody)
 		w.Header().Set("Cache-Control", "no-store")
-		w = &timed{ResponseWriter: w, work: begin(), pay: s.budget.spend}
-		c, release, err := s.open(r)
+		w = &meteredResponse{ResponseWriter: w, stopwatch: startStopwatch(), recordCost: s.throttle.addCooldownFor}
+		c, release, err := s.openCoordinator(r)
 		if err == nil {
 			defer func() { release(err == nil) }()
 			defer panics.Fatal() // release may wait for the coordinator
-			if readOnly(r) {
+			if isReadOnly(r) {
 				err = panics.Query(s.opt.Log, r.Pattern, func() error { return h(w, r, c) })
 			} else {
 				err = h(w, r, c)
 			}
 		}
 		if err != nil && r.Context().Err() == nil {
-			fail(w, statusOf(err), plain(err))
+			writeError(w, httpStatusOf(err), messageWithoutClass(err))
 		}
 	})
 }
 
-// readOnly reports whether a request changes no state.
-func readOnly(r *http.Request) bool {
+// isReadOnly reports whether a request changes no state.
+func isReadOnly(r *http.Request) bool {
 	return r.Method == http.MethodGet || r.Method == http.MethodHead || r.Pattern == planRoute
 }
 
 // planRoute checks a sweep file. It is a POST only because the file is its body.
 const planRoute = "POST /api/plan"
 
-// classes are the status codes of the classes of errors.
-var classes = []struct {
+// errorStatusCodes are the status codes of the classes of errors.
+var errorStatusCodes = []struct {
 	err  error
 	code int
 }{
@@ -247,11 +247,11 @@ var classes = []struct {
 	{sweeps.ErrForbidden, http.StatusForbidden},
 }
 
-func statusOf(err error) int {
+func httpStatusOf(err error) int {
 	if errors.Is(err, files.ErrUnreachable) { // a storage error, but no disk is full
 		return http.StatusServiceUnavailable
 	}
-	for _, c := range classes {
+	for _, c := range errorStatusCodes {
 		if errors.Is(err, c.err) {
 			return c.code
 		}
@@ -259,28 +259,28 @@ func statusOf(err error) int {
 	return http.StatusInternalServerError
 }
 
-// plain is an error's message without the name of its class.
-func plain(err error) string {
+// messageWithoutClass is an error's message without the name of its class.
+func messageWithoutClass(err error) string {
 	text := err.Error()
-	for _, c := range classes {
+	for _, c := range errorStatusCodes {
 		text = strings.TrimPrefix(text, c.err.Error()+": ")
 	}
 	return text
 }
 
-// problem is the answer to a request that failed.
-type problem struct {
+// errorResponse is the answer to a request that failed.
+type errorResponse struct {
 	Error string `json:"error"`
 }
 
-func fail(w http.ResponseWriter, code int, message string) {
+func writeError(w http.ResponseWriter, code int, message string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)
-	_ = json.NewEncoder(w).Encode(problem{message}) // if it fails, the reader has gone
+	_ = json.NewEncoder(w).Encode(errorResponse{message}) // if it fails, the reader has gone
 }
 
-// answer sends a value as JSON.
-func answer(w http.ResponseWriter, v any) error {
+// writeJSON sends a value as JSON.
+func writeJSON(w http.ResponseWriter, v any) error {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return err

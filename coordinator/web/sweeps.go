@@ -13,18 +13,18 @@ import (
 	"swath/sweeps/spec"
 )
 
-// home is what the first page shows.
-type home struct {
+// homePage is what the first page shows.
+type homePage struct {
 	Home    string           `json:"home"`
 	Version string           `json:"version"`
 	WorkDir string           `json:"work_dir"`
 	Running bool             `json:"running"` // whether a coordinator runs: without one, the records are read-only
-	Sweeps  []summary        `json:"sweeps"`
+	Sweeps  []sweepSummary   `json:"sweeps"`
 	Workers []apijson.Worker `json:"workers"`
 }
 
-// summary is a sweep in a list.
-type summary struct {
+// sweepSummary is a sweep in a list.
+type sweepSummary struct {
 	apijson.Sweep
 	Waiting int64    `json:"waiting"`       // trials that wait for another attempt
 	Why     string   `json:"why,omitempty"` // why no trial runs although the sweep has not ended; on the home page only
@@ -54,8 +54,8 @@ func labelsOf(file *spec.Spec) labels {
 	return all
 }
 
-func summaryOf(st *sweeps.SweepStatus) summary {
-	s := summary{Sweep: apijson.FromSweep(st), Waiting: st.Counts.Pending(), WorkDir: st.WorkDir}
+func summaryOf(st *sweeps.SweepStatus) sweepSummary {
+	s := sweepSummary{Sweep: apijson.FromSweep(st), Waiting: st.Counts.Pending(), WorkDir: st.WorkDir}
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
 		s.Metric = file.Objective.Name
 		s.Goal = string(file.Objective.Goal)
@@ -65,12 +65,12 @@ func summaryOf(st *sweeps.SweepStatus) summary {
 	return s
 }
 
-func (s *Server) homeOf(ctx context.Context, c *coordinator.Coordinator) (*home, error) {
+func (s *Server) loadHomePage(ctx context.Context, c *coordinator.Coordinator) (*homePage, error) {
 	list, err := c.Sweeps()
 	if err != nil {
 		return nil, err
 	}
-	h := &home{Home: s.opt.Home, Version: s.opt.Version, WorkDir: s.opt.WorkDir, Running: c.Running(), Sweeps: []summary{}}
+	h := &homePage{Home: s.opt.Home, Version: s.opt.Version, WorkDir: s.opt.WorkDir, Running: c.Running(), Sweeps: []sweepSummary{}}
 	for _, st := range list {
 		one := summaryOf(st)
 		if h.Running && !st.State.Terminal() && st.Counts.Running == 0 {
@@ -93,60 +93,60 @@ func workersOf(ctx context.Context, c *coordinator.Coordinator) ([]apijson.Worke
 	return out, err
 }
 
-func (s *Server) home(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	h, err := s.homeOf(r.Context(), c)
+func (s *Server) serveHomePage(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	h, err := s.loadHomePage(r.Context(), c)
 	if err != nil {
 		return err
 	}
-	return answer(w, h)
+	return writeJSON(w, h)
 }
 
-// alive is a small answer that is cheap to poll.
-type alive struct {
+// serverStatus is a small answer that is cheap to poll.
+type serverStatus struct {
 	Running  bool   `json:"running"` // whether a coordinator runs
 	Version  string `json:"version"`
 	Editable bool   `json:"editable,omitempty"` // whether sweeps can be tagged, removed and extended, although none runs
-	Revision string `json:"revision,omitempty"` // if none runs: see revisionOf
+	Revision string `json:"revision,omitempty"` // if none runs: see progressFingerprint
 }
 
-func (s *Server) aliveOf(c *coordinator.Coordinator) (a alive, err error) {
-	a = alive{Running: c.Running(), Version: s.opt.Version, Editable: s.opt.Idle != nil}
+func (s *Server) currentStatus(c *coordinator.Coordinator) (a serverStatus, err error) {
+	a = serverStatus{Running: c.Running(), Version: s.opt.Version, Editable: s.opt.Idle != nil}
 	if !a.Running {
-		a.Revision, err = revisionOf(c)
+		a.Revision, err = progressFingerprint(c)
 	}
 	return a, err
 }
 
-func (s *Server) alive(w http.ResponseWriter, _ *http.Request, c *coordinator.Coordinator) error {
-	if s.end.hasBegun() {
+func (s *Server) serveStatus(w http.ResponseWriter, _ *http.Request, c *coordinator.Coordinator) error {
+	if s.shutdown.hasBegun() {
 		return fmt.Errorf("%w: the coordinator is exiting", sweeps.ErrUnavailable)
 	}
-	a, err := s.aliveOf(c)
+	a, err := s.currentStatus(c)
 	if err != nil {
 		return err
 	}
-	return answer(w, a)
+	return writeJSON(w, a)
 }
 
-func (s *Server) sweeps(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	h, err := s.homeOf(r.Context(), c)
+func (s *Server) serveSweepList(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	h, err := s.loadHomePage(r.Context(), c)
 	if err != nil {
 		return err
 	}
-	return answer(w, h.Sweeps)
+	return writeJSON(w, h.Sweeps)
 }
 
-func (s *Server) workers(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+func (s *Server) serveWorkers(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	list, err := workersOf(r.Context(), c)
 	if err != nil {
 		return err
 	}
-	return answer(w, list)
+	return writeJSON(w, list)
 }
 
-// details are the data of a sweep without its trials.
-type details struct {
-	summary
+// sweepDetails are the data of a sweep without its trials.
+type sweepDetails struct {
+	sweepSummary
 	Description string                 `json:"description,omitempty"`
 	Method      string                 `json:"method"`
 	File        string                 `json:"file"`
@@ -189,8 +189,8 @@ func parametersOf(file *spec.Spec, described []spec.ParameterInfo) []parameter {
 	return list
 }
 
-// suggestedParameters returns what the first trials of a define-by-run sweep have defined. The page needs it only to choose scales.
-func suggestedParameters(c *coordinator.Coordinator, id sweeps.SweepID, file *spec.Spec) (list []parameter) {
+// defineByRunParameters returns what the first trials of a define-by-run sweep have defined. The page needs it only to choose scales.
+func defineByRunParameters(c *coordinator.Coordinator, id sweeps.SweepID, file *spec.Spec) (list []parameter) {
 	const sample = 200
 	var trials []*sweeps.Trial
 	if !file.DefineByRun || c.Trials(string(id), func(t *sweeps.Trial) bool { trials = append(trials, t); return len(trials) < sample }) != nil {
@@ -202,14 +202,14 @@ func suggestedParameters(c *coordinator.Coordinator, id sweeps.SweepID, file *sp
 	return list
 }
 
-func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	st, err := c.Sweep(r.PathValue("sweep"))
 	if err != nil {
 		return err
 	}
 	source, _ := spec.WithoutKeys(st.Source)
-	d := details{
-		summary: summaryOf(st), File: st.File, Source: string(source), Edition: len(st.Versions) + 1,
+	d := sweepDetails{
+		sweepSummary: summaryOf(st), File: st.File, Source: string(source), Edition: len(st.Versions) + 1,
 		Notes: append([]string{}, st.AllWarnings.Notes()...), Warnings: apijson.FromWarnings(st.AllWarnings),
 		Parameters: []parameter{}, Goals: map[string]sweeps.Goal{}, InDoubt: len(st.MayBe) > 0, Next: []string{}, Alive: c.Running(),
 	}
@@ -222,20 +222,20 @@ func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 		d.Method = string(file.Method)
 		d.Parameters = parametersOf(file, tried)
 		d.Goals = results.GoalsOf(file)
-		d.Parameters = append(d.Parameters, suggestedParameters(c, st.ID, file)...)
+		d.Parameters = append(d.Parameters, defineByRunParameters(c, st.ID, file)...)
 		d.CanSettle = file.CannotSettle() == ""
-		d.Epochs = countsEpochs(r.Context(), c, st.ID, file, st.ReadFrom)
+		d.Epochs = stepsAreEpochs(r.Context(), c, st.ID, file, st.ReadFrom)
 	}
 	if !st.State.Terminal() {
 		if d.Next, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {
 			return err
 		}
 	}
-	return answer(w, d)
+	return writeJSON(w, d)
 }
 
-// changes names what differs from an earlier sweep, as `swath ls` does. It reads the source text, which viewers may not see.
-func (s *Server) changes(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) (err error) {
+// serveSweepDifferences names what differs from an earlier sweep, as `swath ls` does. It reads the source text, which viewers may not see.
+func (s *Server) serveSweepDifferences(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) (err error) {
 	var pair [2]spec.Submitted
 	for i, name := range []string{r.PathValue("sweep"), cmp.Or(r.FormValue("since"), r.PathValue("sweep"))} {
 		x := &pair[i]
@@ -249,5 +249,5 @@ func (s *Server) changes(w http.ResponseWriter, r *http.Request, c *coordinator.
 			return err
 		}
 	}
-	return answer(w, append([]string{}, pair[0].ChangedSince(pair[1])...))
+	return writeJSON(w, append([]string{}, pair[0].ChangedSince(pair[1])...))
 }

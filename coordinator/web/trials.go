@@ -14,8 +14,8 @@ import (
 	"swath/sweeps"
 )
 
-// number parses a parameter of the request as an integer; 0 if the parameter is missing.
-func number(r *http.Request, name string) (int, error) {
+// intFormValue parses a parameter of the request as an integer; 0 if the parameter is missing.
+func intFormValue(r *http.Request, name string) (int, error) {
 	text := r.FormValue(name)
 	if text == "" {
 		return 0, nil
@@ -27,9 +27,9 @@ func number(r *http.Request, name string) (int, error) {
 	return n, nil
 }
 
-// trials answers a question as `swath results` does, with --format json unless the request names another.
-func (s *Server) trials(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	limit, err := number(r, "limit")
+// serveTrials answers a question as `swath results` does, with --format json unless the request names another.
+func (s *Server) serveTrials(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	limit, err := intFormValue(r, "limit")
 	if err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (s *Server) trials(w http.ResponseWriter, r *http.Request, c *coordinator.C
 			return err
 		}
 	}
-	d, err := s.data.get(c, r.PathValue("sweep"))
+	d, err := s.datasets.get(c, r.PathValue("sweep"))
 	if err != nil {
 		return err
 	}
@@ -61,8 +61,8 @@ func (s *Server) trials(w http.ResponseWriter, r *http.Request, c *coordinator.C
 	return nil
 }
 
-// table is the header of an answer with columns.
-type table struct {
+// columnsHeader is the header of an answer with columns.
+type columnsHeader struct {
 	Rows    int            `json:"rows"`
 	Columns []results.Data `json:"columns"`
 	// Names are all names that an expression may use, including parameters that do not vary.
@@ -70,21 +70,21 @@ type table struct {
 	Metrics sweeps.MetricCatalog `json:"metrics,omitempty"`
 }
 
-// maxKept bounds the trials whose columns are cached for the next page. More trials take too much memory. Their
+// maxCachedRows bounds the trials whose columns are cached for the next page. More trials take too much memory. Their
 // columns are cached for a second, so that only simultaneous requests share them.
-const maxKept = 100_000
+const maxCachedRows = 100_000
 
-func (s *Server) columns(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	d, err := s.data.get(c, r.PathValue("sweep"))
+func (s *Server) serveColumns(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	d, err := s.datasets.get(c, r.PathValue("sweep"))
 	if err != nil {
 		return err
 	}
-	t := table{Rows: d.Trials(), Names: d.Fields.Names(), Metrics: d.source.Catalog}
+	t := columnsHeader{Rows: d.Trials(), Names: d.Fields.Names(), Metrics: d.source.Catalog}
 	for _, part := range d.parts {
 		t.Metrics = append(t.Metrics, part.source.Catalog...)
 	}
 	if r.FormValue("step") != "" {
-		step, err := number(r, "step")
+		step, err := intFormValue(r, "step")
 		if err != nil {
 			return err
 		}
@@ -93,10 +93,10 @@ func (s *Server) columns(w http.ResponseWriter, r *http.Request, c *coordinator.
 			return err
 		}
 		t.Columns = []results.Data{one}
-		return answerNumbers(w, t, one.Values)
+		return writeBinaryColumns(w, t, one.Values)
 	}
 	t.Columns, err = memoize(d, "columns", d.Data)
-	if t.Rows > maxKept {
+	if t.Rows > maxCachedRows {
 		defer time.AfterFunc(time.Second, func() { d.answers.Forget("columns") })
 	}
 	if err != nil {
@@ -106,17 +106,17 @@ func (s *Server) columns(w http.ResponseWriter, r *http.Request, c *coordinator.
 	for i, c := range t.Columns {
 		columns[i] = c.Values
 	}
-	return answerNumbers(w, t, columns...)
+	return writeBinaryColumns(w, t, columns...)
 }
 
-// match returns the trials for which an expression is true: their indices, and if the request names several sweeps, the place
+// serveMatchingIndices returns the trials for which an expression is true: their indices, and if the request names several sweeps, the place
 // of each trial's sweep among the names.
-func (s *Server) match(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	d, err := s.data.get(c, r.PathValue("sweep"))
+func (s *Server) serveMatchingIndices(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	d, err := s.datasets.get(c, r.PathValue("sweep"))
 	if err != nil {
 		return err
 	}
-	found, of, err := d.Matching(r.FormValue("where"))
+	found, sweepNames, err := d.Matching(r.FormValue("where"))
 	if err != nil {
 		return err
 	}
@@ -130,21 +130,21 @@ func (s *Server) match(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 			places[part.sweep.Name] = float64(i)
 		}
 		answers = append(answers, make([]float64, len(found)))
-		for i, name := range of {
+		for i, name := range sweepNames {
 			answers[1][i] = places[name]
 		}
 	}
-	return answerNumbers(w, struct {
+	return writeBinaryColumns(w, struct {
 		Rows int `json:"rows"`
 	}{len(found)}, answers...)
 }
 
-// groups are trials that differ in nothing but their seed, the best first.
-type groups struct {
-	Groups []group `json:"groups"`
+// seedGroups are trials that differ in nothing but their seed, the best first.
+type seedGroups struct {
+	Groups []seedGroup `json:"groups"`
 }
 
-type group struct {
+type seedGroup struct {
 	Values sweeps.Params      `json:"values"`
 	Trials int                `json:"trials"`
 	Mean   analysis.NullFloat `json:"mean"` // of the best values of the objective
@@ -152,29 +152,29 @@ type group struct {
 	Over   int                `json:"over"` // trials that violate a metric constraint
 }
 
-// groups answers as `swath results --group-by` does with all parameters that vary but the seed.
-func (s *Server) groups(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	found, err := s.conclude(r, c)
+// serveSeedGroups answers as `swath results --group-by` does with all parameters that vary but the seed.
+func (s *Server) serveSeedGroups(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	found, err := s.analyzeSweep(r, c)
 	if err != nil {
 		return err
 	}
-	out := groups{Groups: []group{}}
+	out := seedGroups{Groups: []seedGroup{}}
 	if !slices.ContainsFunc(found.Configurations, func(s *analysis.Configuration) bool { return s.Count > 1 }) {
-		return answer(w, out)
+		return writeJSON(w, out)
 	}
 	for _, s := range found.Configurations[:min(len(found.Configurations), maxGroups)] {
 		values := sweeps.Params{}
 		for _, name := range found.Names {
 			values[name], _ = s.Params.Get(name)
 		}
-		out.Groups = append(out.Groups, group{Values: values, Trials: s.Count, Mean: s.Mean, CI: s.CI, Over: s.Over})
+		out.Groups = append(out.Groups, seedGroup{Values: values, Trials: s.Count, Mean: s.Mean, CI: s.CI, Over: s.Over})
 	}
-	return answer(w, out)
+	return writeJSON(w, out)
 }
 
-// conclude answers the sweep of a request from the trials that it selects.
-func (s *Server) conclude(r *http.Request, c *coordinator.Coordinator) (*analysis.Conclusion, error) {
-	d, err := s.data.get(c, r.PathValue("sweep"))
+// analyzeSweep answers the sweep of a request from the trials that it selects.
+func (s *Server) analyzeSweep(r *http.Request, c *coordinator.Coordinator) (*analysis.Conclusion, error) {
+	d, err := s.datasets.get(c, r.PathValue("sweep"))
 	if err != nil {
 		return nil, err
 	}
@@ -201,13 +201,13 @@ func (s *Server) conclude(r *http.Request, c *coordinator.Coordinator) (*analysi
 	})
 }
 
-// answer says what `swath report` concludes.
-func (s *Server) answer(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	found, err := s.conclude(r, c)
+// serveConclusion says what `swath report` concludes.
+func (s *Server) serveConclusion(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	found, err := s.analyzeSweep(r, c)
 	if err != nil {
 		return err
 	}
-	return answer(w, found)
+	return writeJSON(w, found)
 }
 
 // maxGroups is how many groups an answer has. Only the best of them decide.
@@ -241,17 +241,17 @@ func importancesOf(list []analysis.Importance) []importance {
 	return out
 }
 
-// maxCompared bounds the trials that are compared. More trials hardly change the result, and take seconds.
-const maxCompared = 20_000
+// maxImportanceTrials bounds the trials that are compared. More trials hardly change the result, and take seconds.
+const maxImportanceTrials = 20_000
 
-func (s *Server) importance(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	d, err := s.data.get(c, r.PathValue("sweep"))
+func (s *Server) serveImportance(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	d, err := s.datasets.get(c, r.PathValue("sweep"))
 	if err != nil {
 		return err
 	}
 	where := r.FormValue("where")
 	out, err := memoize(d, "importance "+where, func() (importances, error) {
-		found, of, err := analysis.SampledImportances(d.Dataset, d.file, where, maxCompared)
+		found, of, err := analysis.SampledImportances(d.Dataset, d.file, where, maxImportanceTrials)
 		return importances{
 			Trials: found.Trials, Unit: found.Unit, Of: of, Best: max(found.Trials/10, min(found.Trials/3, 10)),
 			Penalized: found.Penalized, Explained: found.Explained, Note: found.Describe(d.file.Objective.Name),
@@ -261,7 +261,7 @@ func (s *Server) importance(w http.ResponseWriter, r *http.Request, c *coordinat
 	if err != nil {
 		return err
 	}
-	return answer(w, out)
+	return writeJSON(w, out)
 }
 
 // trialDetails are the data of a trial.
@@ -275,14 +275,14 @@ type trialDetails struct {
 	Metrics   []metric     `json:"metrics"`
 	// AtBest has the other metrics at the step where the objective was best, if that was not the last step.
 	AtBest      map[string]results.Number `json:"at_best,omitempty"`
-	Machine     []used                    `json:"machine"`
+	Machine     []usageSeries             `json:"machine"`
 	Checkpoints []checkpoint              `json:"checkpoints"`
 	Labels      labels                    `json:"labels,omitempty"`
 	Epochs      bool                      `json:"epochs,omitempty"` // whether the objective's steps are epochs
 }
 
-// used is a series of what the trial used of its machine.
-type used struct {
+// usageSeries is a series of what the trial used of its machine.
+type usageSeries struct {
 	Name  string `json:"name"`
 	Unit  string `json:"unit"`
 	About string `json:"about"`
@@ -310,8 +310,8 @@ type checkpoint struct {
 	Saved time.Time `json:"saved"`
 }
 
-func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	out := trialDetails{Attempts: []attempt{}, Metrics: []metric{}, Machine: []used{}, Checkpoints: []checkpoint{}}
+func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	out := trialDetails{Attempts: []attempt{}, Metrics: []metric{}, Machine: []usageSeries{}, Checkpoints: []checkpoint{}}
 	name := r.PathValue("sweep") + "/" + r.PathValue("index")
 	var err error
 	if out.Explained, err = c.Explain(r.Context(), name); err != nil {
@@ -319,12 +319,12 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	}
 	t, err := c.Inspect(name)
 	if errors.Is(err, sweeps.ErrNotFound) {
-		return answer(w, out)
+		return writeJSON(w, out)
 	}
 	if err != nil {
 		return err
 	}
-	d, err := s.data.get(c, string(t.Sweep))
+	d, err := s.datasets.get(c, string(t.Sweep))
 	if err != nil {
 		return err
 	}
@@ -338,7 +338,7 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	out.Class = row.Class
 	out.Error = row.Error
 	out.Labels = labelsOf(d.file)
-	out.Epochs = countsEpochs(r.Context(), c, t.Sweep, d.file, &d.sweep.MetricSource)
+	out.Epochs = stepsAreEpochs(r.Context(), c, t.Sweep, d.file, &d.sweep.MetricSource)
 	if out.Command, err = c.Command(t); err != nil {
 		return err
 	}
@@ -360,7 +360,7 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 		}
 		out.Metrics = slices.Insert(out.Metrics, at, metric{m.Name, all[m.Name].Count, m.Kind, results.Number(all[m.Name].Last)})
 	}
-	if out.AtBest, err = atBest(c, t, row, d.file.Objective.Name); err != nil {
+	if out.AtBest, err = metricsAtBestStep(c, t, row, d.file.Objective.Name); err != nil {
 		return err
 	}
 	recorded, err := c.UsageOf(t)
@@ -369,7 +369,7 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	}
 	for _, u := range sweeps.Usage {
 		if recorded[u.Name].Max > 0 && u.Name != sweeps.UsageGPUs && u.Name != sweeps.UsageGPUSize { // these two do not change
-			out.Machine = append(out.Machine, used{u.Name, u.Unit, u.About})
+			out.Machine = append(out.Machine, usageSeries{u.Name, u.Unit, u.About})
 		}
 	}
 	for _, k := range t.Checkpoints {
@@ -377,11 +377,11 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 			out.Checkpoints = append(out.Checkpoints, checkpoint{k.Step, k.Size, k.Saved})
 		}
 	}
-	return answer(w, out)
+	return writeJSON(w, out)
 }
 
-// atBest returns the values that the other metrics had when the objective was best.
-func atBest(c *coordinator.Coordinator, t *sweeps.Trial, row results.Row, objective string) (map[string]results.Number, error) {
+// metricsAtBestStep returns the values that the other metrics had when the objective was best.
+func metricsAtBestStep(c *coordinator.Coordinator, t *sweeps.Trial, row results.Row, objective string) (map[string]results.Number, error) {
 	step, known := row.BestStep[objective]
 	if !known || step >= t.Metrics[objective].LastStep {
 		return nil, nil
@@ -407,9 +407,9 @@ func timeOrNil(t time.Time) *time.Time {
 	return &t
 }
 
-// log sends what an attempt has printed so far.
-func (s *Server) log(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	n, err := number(r, "attempt")
+// serveLog sends what an attempt has printed so far.
+func (s *Server) serveLog(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	n, err := intFormValue(r, "attempt")
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ func (c *Client) CreateToken(ctx context.Context, t sweeps.JoinToken, life time.
 		Role: string(t.Role), Name: t.Name, Seconds: int64(life / time.Second), Uses: int64(t.Uses),
 	})
 	if err != nil {
-		return t, "", c.explain(err)
+		return t, "", c.translateError(err)
 	}
 	return joinTokenFromProto(r.GetToken()), r.GetSecret(), nil
 }
@@ -23,7 +23,7 @@ func (c *Client) CreateToken(ctx context.Context, t sweeps.JoinToken, life time.
 func (c *Client) Access(ctx context.Context) ([]sweeps.JoinToken, []sweeps.Member, error) {
 	r, err := c.access.ListAccess(ctx, &pb.ListAccessRequest{})
 	if err != nil {
-		return nil, nil, c.explain(err)
+		return nil, nil, c.translateError(err)
 	}
 	return Each(r.GetTokens(), joinTokenFromProto), Each(r.GetMembers(), memberFromProto), nil
 }
@@ -32,7 +32,7 @@ func (c *Client) Access(ctx context.Context) ([]sweeps.JoinToken, []sweeps.Membe
 func (c *Client) Revoke(ctx context.Context, name string) ([]sweeps.JoinToken, []sweeps.Member, error) {
 	r, err := c.access.Revoke(ctx, &pb.RevokeRequest{Name: name})
 	if err != nil {
-		return nil, nil, c.explain(err)
+		return nil, nil, c.translateError(err)
 	}
 	return Each(r.GetTokens(), joinTokenFromProto), Each(r.GetMembers(), memberFromProto), nil
 }
@@ -52,13 +52,13 @@ func Each[A, B any](list []A, convert func(A) B) []B {
 // JoinTokenToProto converts a token's record.
 func JoinTokenToProto(t sweeps.JoinToken) *pb.JoinToken {
 	return &pb.JoinToken{
-		Id: t.ID, Role: string(t.Role), Name: t.Name, Created: stamp(t.Created), Expires: stamp(t.Expires), Uses: int64(t.Uses), Used: int64(t.Used), By: t.By,
+		Id: t.ID, Role: string(t.Role), Name: t.Name, Created: timeToProto(t.Created), Expires: timeToProto(t.Expires), Uses: int64(t.Uses), Used: int64(t.Used), By: t.By,
 	}
 }
 
 func joinTokenFromProto(p *pb.JoinToken) sweeps.JoinToken {
 	return sweeps.JoinToken{
-		ID: p.GetId(), Role: sweeps.Role(p.GetRole()), Name: p.GetName(), Created: unstamp(p.GetCreated()), Expires: unstamp(p.GetExpires()),
+		ID: p.GetId(), Role: sweeps.Role(p.GetRole()), Name: p.GetName(), Created: timeFromProto(p.GetCreated()), Expires: timeFromProto(p.GetExpires()),
 		Uses: int(p.GetUses()), Used: int(p.GetUsed()), By: p.GetBy(),
 	}
 }
@@ -66,14 +66,14 @@ func joinTokenFromProto(p *pb.JoinToken) sweeps.JoinToken {
 // MemberToProto converts a member's record.
 func MemberToProto(m sweeps.Member) *pb.Member {
 	return &pb.Member{
-		Id: m.ID, Name: m.Name, Role: string(m.Role), Joined: stamp(m.Joined), Expires: stamp(m.Expires), Revoked: stamp(m.Revoked),
+		Id: m.ID, Name: m.Name, Role: string(m.Role), Joined: timeToProto(m.Joined), Expires: timeToProto(m.Expires), Revoked: timeToProto(m.Revoked),
 		Workers: Each(m.Workers, func(w sweeps.WorkerID) string { return string(w) }), Token: m.Token,
 	}
 }
 
 func memberFromProto(p *pb.Member) sweeps.Member {
 	return sweeps.Member{
-		ID: p.GetId(), Name: p.GetName(), Role: sweeps.Role(p.GetRole()), Joined: unstamp(p.GetJoined()), Expires: unstamp(p.GetExpires()), Revoked: unstamp(p.GetRevoked()),
+		ID: p.GetId(), Name: p.GetName(), Role: sweeps.Role(p.GetRole()), Joined: timeFromProto(p.GetJoined()), Expires: timeFromProto(p.GetExpires()), Revoked: timeFromProto(p.GetRevoked()),
 		Workers: Each(p.GetWorkers(), func(w string) sweeps.WorkerID { return sweeps.WorkerID(w) }), Token: p.GetToken(),
 	}
 }

@@ -22,10 +22,10 @@ func AuditEntryFromProto(p *pb.Act) sweeps.AuditEntry {
 }
 
 // AuditLog returns the audit log of a sweep, or the whole log if the name is empty, newest first.
-func (c *Client) AuditLog(ctx context.Context, nameOrID string, most int) ([]sweeps.AuditEntry, error) {
-	r, err := c.sweeps.ListActs(ctx, &pb.ListActsRequest{Sweep: nameOrID, Most: int32(most)})
+func (c *Client) AuditLog(ctx context.Context, nameOrID string, limit int) ([]sweeps.AuditEntry, error) {
+	r, err := c.sweeps.ListActs(ctx, &pb.ListActsRequest{Sweep: nameOrID, Most: int32(limit)})
 	if err != nil {
-		return nil, c.explain(err)
+		return nil, c.translateError(err)
 	}
 	return Each(r.GetActs(), AuditEntryFromProto), nil
 }
@@ -33,19 +33,19 @@ func (c *Client) AuditLog(ctx context.Context, nameOrID string, most int) ([]swe
 // userKey is the metadata in which a client names its user. The suffix lets the name have letters of any script.
 const userKey = "swath-user-bin"
 
-// user is the name of a client's user.
-type user string
+// userCredentials is the name of a client's user.
+type userCredentials string
 
 // By is an option of [Dial]: the client names its user. A coordinator believes it only of callers who are no members.
-func By(name string) grpc.DialOption { return grpc.WithPerRPCCredentials(user(name)) }
+func By(name string) grpc.DialOption { return grpc.WithPerRPCCredentials(userCredentials(name)) }
 
 // GetRequestMetadata implements credentials.PerRPCCredentials.
-func (u user) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
+func (u userCredentials) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
 	return map[string]string{userKey: string(u)}, nil
 }
 
 // RequireTransportSecurity implements credentials.PerRPCCredentials.
-func (user) RequireTransportSecurity() bool { return false }
+func (userCredentials) RequireTransportSecurity() bool { return false }
 
 // UserOf returns the name that the client of a call gave its user; empty if it gave none.
 func UserOf(ctx context.Context) string {

@@ -16,7 +16,7 @@ func MetricInfoToProto(m sweeps.MetricInfo) *pb.MetricInfo {
 func (c *Client) Catalog(ctx context.Context, id sweeps.SweepID) (sweeps.MetricCatalog, error) {
 	r, err := c.sweeps.ListMetrics(ctx, &pb.ListMetricsRequest{Sweep: string(id)})
 	if err != nil {
-		return nil, c.explain(err)
+		return nil, c.translateError(err)
 	}
 	return Each(r.GetMetrics(), func(m *pb.MetricInfo) sweeps.MetricInfo {
 		return sweeps.MetricInfo{Name: m.GetName(), Kind: sweeps.MetricKind(m.GetKind()), Unlisted: m.GetUnlisted(), OnTest: m.GetOnTest()}

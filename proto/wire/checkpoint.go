@@ -15,7 +15,7 @@ import (
 
 func checkpointToProto(c sweeps.Checkpoint) *pb.Checkpoint {
 	return &pb.Checkpoint{
-		Attempt: int32(c.Attempt), Step: c.Step, Digest: c.Digest, Size: c.Size, Value: c.Value, Saved: stamp(c.Saved),
+		Attempt: int32(c.Attempt), Step: c.Step, Digest: c.Digest, Size: c.Size, Value: c.Value, Saved: timeToProto(c.Saved),
 		Tentative: c.Tentative, Failed: c.Failed, Links: c.Links, Final: c.Final, Shared: c.Shared, Unclear: c.Unclear, Pairing: uint32(c.Pairing),
 	}
 }
@@ -24,7 +24,7 @@ func checkpointToProto(c sweeps.Checkpoint) *pb.Checkpoint {
 func CheckpointFromProto(p *pb.Checkpoint) sweeps.Checkpoint {
 	return sweeps.Checkpoint{
 		Attempt: int(p.GetAttempt()), Step: p.GetStep(), Digest: p.GetDigest(), Size: p.GetSize(),
-		Value: p.GetValue(), Saved: unstamp(p.GetSaved()), Tentative: p.GetTentative(), Failed: p.GetFailed(), Links: p.GetLinks(), Final: p.GetFinal(),
+		Value: p.GetValue(), Saved: timeFromProto(p.GetSaved()), Tentative: p.GetTentative(), Failed: p.GetFailed(), Links: p.GetLinks(), Final: p.GetFinal(),
 		Shared: p.GetShared(), Unclear: p.GetUnclear(), Pairing: sweeps.Pairing(p.GetPairing()),
 	}
 }
@@ -34,7 +34,7 @@ func KeptToProto(k sweeps.KeptCheckpoint) *pb.KeptCheckpoint {
 	return &pb.KeptCheckpoint{Index: k.Index, Checkpoint: checkpointToProto(k.Checkpoint)}
 }
 
-func keptFromProto(p *pb.KeptCheckpoint) sweeps.KeptCheckpoint {
+func keptCheckpointFromProto(p *pb.KeptCheckpoint) sweeps.KeptCheckpoint {
 	return sweeps.KeptCheckpoint{Index: p.GetIndex(), Checkpoint: CheckpointFromProto(p.GetCheckpoint())}
 }
 
@@ -52,11 +52,11 @@ type ListedCheckpoint struct {
 func (c *Client) Checkpoints(ctx context.Context, sweep, trial string) ([]ListedCheckpoint, error) {
 	r, err := c.checkpoints.ListCheckpoints(ctx, &pb.ListCheckpointsRequest{Sweep: sweep, Trial: trial})
 	if err != nil {
-		return nil, c.explain(err)
+		return nil, c.translateError(err)
 	}
 	return Each(r.GetCheckpoints(), func(p *pb.ListedCheckpoint) ListedCheckpoint {
 		return ListedCheckpoint{
-			keptFromProto(p.GetCheckpoint()), sweeps.TrialID(p.GetTrialId()), p.GetLast(), p.GetBest(), sharedCopyFromProto(p.GetShared()), p.GetMissing(), p.GetUnseen(),
+			keptCheckpointFromProto(p.GetCheckpoint()), sweeps.TrialID(p.GetTrialId()), p.GetLast(), p.GetBest(), sharedCopyFromProto(p.GetShared()), p.GetMissing(), p.GetUnseen(),
 		}
 	}), nil
 }
@@ -67,33 +67,33 @@ func (c *Client) ReadCheckpoint(ctx context.Context, digest string, offset int64
 	defer cancel()
 	stream, err := c.checkpoints.ReadCheckpoint(ctx, &pb.ReadCheckpointRequest{Digest: digest, Offset: offset, KnowsShared: true})
 	if err != nil {
-		return c.explain(err)
+		return c.translateError(err)
 	}
-	return each(c, stream, func(r *pb.ReadCheckpointResponse) (bool, error) {
+	return forEachMessage(c, stream, func(r *pb.ReadCheckpointResponse) (bool, error) {
 		_, err := w.Write(r.GetData())
 		return true, err
 	})
 }
 
-// uploadChunk is how many bytes of a file are sent in a message. It is small, so that other calls on the
+// uploadChunkSize is how many bytes of a file are sent in a message. It is small, so that other calls on the
 // connection get their turn between two messages.
-const uploadChunk = 128 << 10
+const uploadChunkSize = 128 << 10
 
 // UploadCheckpoint uploads the checkpoint of an attempt, whose file it reads from r. It returns when the
 // checkpoint is durable and recorded. It calls moved after each message. refused is why the coordinator does not
 // want the checkpoint; empty if it was recorded.
-func (c *Client) UploadCheckpoint(ctx context.Context, worker sweeps.WorkerID, ref sweeps.AttemptRef, ckpt sweeps.Checkpoint, r io.ReaderAt, moved func()) (refused string, err error) {
+func (c *Client) UploadCheckpoint(ctx context.Context, worker sweeps.WorkerID, ref sweeps.AttemptRef, ckpt sweeps.Checkpoint, r io.ReaderAt, onProgress func()) (refused string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := c.checkpoints.UploadCheckpoint(ctx)
 	if err != nil {
-		return "", c.explain(err)
+		return "", c.translateError(err)
 	}
 	begin := &pb.BeginUpload{WorkerId: string(worker), Ref: RefToProto(ref), Checkpoint: checkpointToProto(ckpt)}
-	refused, answer, err := upload(c, stream, &pb.UploadCheckpointRequest{Message: &pb.UploadCheckpointRequest_Begin{Begin: begin}},
+	refused, answer, err := uploadMissingBytes(c, stream, &pb.UploadCheckpointRequest{Message: &pb.UploadCheckpointRequest_Begin{Begin: begin}},
 		func(data []byte) *pb.UploadCheckpointRequest {
 			return &pb.UploadCheckpointRequest{Message: &pb.UploadCheckpointRequest_Data{Data: data}}
-		}, "the checkpoint to upload", r, ckpt.Size, moved)
+		}, "the checkpoint to upload", r, ckpt.Size, onProgress)
 	if err != nil || refused != "" {
 		return refused, err
 	}
@@ -103,26 +103,26 @@ func (c *Client) UploadCheckpoint(ctx context.Context, worker sweeps.WorkerID, r
 	return "", nil
 }
 
-// uploadAnswer is the coordinator's answer to an upload: how many bytes it has already, or why it refuses the file.
-type uploadAnswer[A any] interface {
+// uploadResponse is the coordinator's answer to an upload: how many bytes it has already, or why it refuses the file.
+type uploadResponse[A any] interface {
 	*A
 	GetHave() int64
 	GetRefused() string
 }
 
-// upload sends the part of a file that the coordinator lacks, and returns the coordinator's last answer. It calls
+// uploadMissingBytes sends the part of a file that the coordinator lacks, and returns the coordinator's last answer. It calls
 // moved after each message.
-func upload[Q, A any, P uploadAnswer[A]](c *Client, stream grpc.BidiStreamingClient[Q, A], begin *Q, chunk func([]byte) *Q,
-	what string, r io.ReaderAt, size int64, moved func(),
+func uploadMissingBytes[Q, A any, P uploadResponse[A]](c *Client, stream grpc.BidiStreamingClient[Q, A], begin *Q, chunk func([]byte) *Q,
+	what string, r io.ReaderAt, size int64, onProgress func(),
 ) (refused string, last P, err error) {
 	// If the coordinator has ended the call, Send returns io.EOF, and Recv returns the cause.
 	if err := stream.Send(begin); err != nil && !errors.Is(err, io.EOF) {
-		return "", nil, c.explain(err)
+		return "", nil, c.translateError(err)
 	}
 	recv := func() (string, P, error) {
 		answer, err := stream.Recv()
 		if err != nil {
-			return "", nil, c.explain(err)
+			return "", nil, c.translateError(err)
 		}
 		return P(answer).GetRefused(), answer, nil
 	}
@@ -130,7 +130,7 @@ func upload[Q, A any, P uploadAnswer[A]](c *Client, stream grpc.BidiStreamingCli
 	if err != nil || refused != "" {
 		return refused, nil, err
 	}
-	buf := make([]byte, uploadChunk)
+	buf := make([]byte, uploadChunkSize)
 	for offset := first.GetHave(); offset < size; {
 		n, err := r.ReadAt(buf[:min(int64(len(buf)), size-offset)], offset)
 		if n == 0 && err != nil {
@@ -141,13 +141,13 @@ func upload[Q, A any, P uploadAnswer[A]](c *Client, stream grpc.BidiStreamingCli
 			break
 		}
 		if err != nil {
-			return "", nil, c.explain(err)
+			return "", nil, c.translateError(err)
 		}
 		offset += int64(n)
-		moved()
+		onProgress()
 	}
 	if err := stream.CloseSend(); err != nil {
-		return "", nil, c.explain(err)
+		return "", nil, c.translateError(err)
 	}
 	return recv()
 }

@@ -22,10 +22,10 @@ func Confirming(ctx context.Context, confirm func(error) error) context.Context 
 	return context.WithValue(ctx, confirmerKey{}, confirm)
 }
 
-// confirmed is the interceptor that does what [Confirming] says.
-func confirmed(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, call grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-	confirm, is := ctx.Value(confirmerKey{}).(func(error) error)
-	if !is {
+// confirmationInterceptor is the interceptor that does what [Confirming] says.
+func confirmationInterceptor(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, call grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+	confirm, ok := ctx.Value(confirmerKey{}).(func(error) error)
+	if !ok {
 		return call(ctx, method, req, reply, conn, opts...)
 	}
 	err := call(metadata.AppendToOutgoingContext(ctx, confirmKey, "yes"), method, req, reply, conn, opts...)

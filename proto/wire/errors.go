@@ -11,11 +11,11 @@ import (
 	"swath/sweeps"
 )
 
-// classes pairs the domain's classes of error with gRPC's codes, one to one, so that
+// errorCodes pairs the domain's classes of error with gRPC's codes, one to one, so that
 // errors.Is answers the same on both sides of the wire. A class that wraps another one
 // comes first. Earlier versions sent ALREADY_EXISTS for every conflict. That still works,
 // because ErrExists is a conflict.
-var classes = []struct {
+var errorCodes = []struct {
 	err  error
 	code codes.Code
 }{
@@ -39,12 +39,12 @@ func ErrorToStatus(err error) error {
 	if err == nil {
 		return nil
 	}
-	for _, c := range classes {
+	for _, c := range errorCodes {
 		if errors.Is(err, c.err) {
 			return status.Error(c.code, err.Error())
 		}
 	}
-	if _, is := status.FromError(err); is {
+	if _, isStatus := status.FromError(err); isStatus {
 		return err
 	}
 	return status.Error(codes.Internal, err.Error())
@@ -56,11 +56,11 @@ func ErrorFromStatus(err error) error {
 	if err == nil {
 		return nil
 	}
-	st, is := status.FromError(err)
-	if !is {
+	st, isStatus := status.FromError(err)
+	if !isStatus {
 		return err
 	}
-	for _, c := range classes {
+	for _, c := range errorCodes {
 		if st.Code() == c.code {
 			return &remoteError{text: st.Message(), class: c.err}
 		}

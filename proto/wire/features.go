@@ -45,8 +45,8 @@ func workerFeatures(w workerMessage, takesTasks bool) []sweeps.Feature {
 	return release.Features()
 }
 
-// addedMethod has a method that each release added to SweepService. Released coordinators do not report their version.
-var addedMethod = map[sweeps.Release]string{
+// methodAddedByRelease has a method that each release added to SweepService. Released coordinators do not report their version.
+var methodAddedByRelease = map[sweeps.Release]string{
 	sweeps.Release1d76eb9: "ReportLauncher",
 	sweeps.Release6eb4e9f: "DiscardTrials",
 	sweeps.Release72a3007: "StopTrials",
@@ -60,9 +60,9 @@ func (c *Client) Require(ctx context.Context, need []sweeps.Feature) error {
 	if len(need) == 0 {
 		return nil
 	}
-	have, err := c.features(ctx)
+	have, err := c.coordinatorFeatures(ctx)
 	if err != nil {
-		return c.explain(err)
+		return c.translateError(err)
 	}
 	if missing := sweeps.Missing(need, have); len(missing) > 0 {
 		return fmt.Errorf("%w: the coordinator at %s runs an older version of swath, which does not support %s\nhint: update swath on the coordinator, or change the sweep file",
@@ -71,8 +71,8 @@ func (c *Client) Require(ctx context.Context, need []sweeps.Feature) error {
 	return nil
 }
 
-// features returns the features that the coordinator lists, or else those of the release whose API it serves.
-func (c *Client) features(ctx context.Context) ([]sweeps.Feature, error) {
+// coordinatorFeatures returns the features that the coordinator lists, or else those of the release whose API it serves.
+func (c *Client) coordinatorFeatures(ctx context.Context) ([]sweeps.Feature, error) {
 	r, err := c.sweeps.ListWorkers(ctx, &pb.ListWorkersRequest{})
 	if err != nil || len(r.GetFeatures()) > 0 {
 		return convertStrings[sweeps.Feature](r.GetFeatures()), err
@@ -84,7 +84,7 @@ func (c *Client) features(ctx context.Context) ([]sweeps.Feature, error) {
 		return nil, err
 	}
 	for _, release := range sweeps.Releases() {
-		method, added := addedMethod[release]
+		method, added := methodAddedByRelease[release]
 		if !added {
 			break
 		}

@@ -51,7 +51,7 @@ func TestFeaturesOfReleases(t *testing.T) {
 				want = sweeps.Release(other)
 			}
 			for _, r := range sweeps.Releases() {
-				if method := addedMethod[r]; method == "" || has("SweepService."+method) {
+				if method := methodAddedByRelease[r]; method == "" || has("SweepService."+method) {
 					if r != want {
 						t.Errorf("its coordinator is taken for %s", r)
 					}

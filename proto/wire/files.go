@@ -35,7 +35,7 @@ func unsentFromProto(p *pb.UnsentCheckpoint) sweeps.Unsent {
 func FileReportFromProto(p *pb.ReportFilesRequest) sweeps.FileReport {
 	return sweeps.FileReport{
 		Worker: sweeps.WorkerID(p.GetWorkerId()), Unsent: Each(p.GetUnsent(), unsentFromProto),
-		Cached: convertStrings[sweeps.SweepID](p.GetCached()), Since: unstamp(p.GetSince()),
+		Cached: convertStrings[sweeps.SweepID](p.GetCached()), Since: timeFromProto(p.GetSince()),
 	}
 }
 
@@ -43,7 +43,7 @@ func FileReportFromProto(p *pb.ReportFilesRequest) sweeps.FileReport {
 func FileOrdersToProto(o sweeps.FileOrders) *pb.ReportFilesResponse {
 	p := &pb.ReportFilesResponse{
 		Unsent: convertStrings[string](o.Unsent), Uncache: convertStrings[string](o.Uncache),
-		Artifacts: map[string]*durationpb.Duration{}, Until: stamp(o.Until),
+		Artifacts: map[string]*durationpb.Duration{}, Until: timeToProto(o.Until),
 	}
 	for id, ago := range o.Artifacts {
 		p.Artifacts[string(id)] = durationpb.New(ago)
@@ -54,14 +54,14 @@ func FileOrdersToProto(o sweeps.FileOrders) *pb.ReportFilesResponse {
 // ReportFiles reports the files that a worker holds, and returns what it should do with them.
 func (c *Client) ReportFiles(ctx context.Context, r sweeps.FileReport) (sweeps.FileOrders, error) {
 	p, err := c.checkpoints.ReportFiles(ctx, &pb.ReportFilesRequest{
-		WorkerId: string(r.Worker), Unsent: Each(r.Unsent, UnsentToProto), Cached: convertStrings[string](r.Cached), Since: stamp(r.Since),
+		WorkerId: string(r.Worker), Unsent: Each(r.Unsent, UnsentToProto), Cached: convertStrings[string](r.Cached), Since: timeToProto(r.Since),
 	})
 	if err != nil {
-		return sweeps.FileOrders{}, c.explain(err)
+		return sweeps.FileOrders{}, c.translateError(err)
 	}
 	o := sweeps.FileOrders{
 		Unsent: convertStrings[sweeps.Disposition](p.GetUnsent()), Uncache: convertStrings[sweeps.SweepID](p.GetUncache()),
-		Artifacts: map[sweeps.SweepID]time.Duration{}, Until: unstamp(p.GetUntil()),
+		Artifacts: map[sweeps.SweepID]time.Duration{}, Until: timeFromProto(p.GetUntil()),
 	}
 	for id, ago := range p.GetArtifacts() {
 		o.Artifacts[sweeps.SweepID(id)] = ago.AsDuration()
@@ -73,7 +73,7 @@ func (c *Client) ReportFiles(ctx context.Context, r sweeps.FileReport) (sweeps.F
 func (c *Client) Unsent(ctx context.Context, sweep, trial string) ([]sweeps.Unsent, error) {
 	r, err := c.checkpoints.ListCheckpoints(ctx, &pb.ListCheckpointsRequest{Sweep: sweep, Trial: trial})
 	if err != nil {
-		return nil, c.explain(err)
+		return nil, c.translateError(err)
 	}
 	return Each(r.GetUnsent(), unsentFromProto), nil
 }
@@ -82,7 +82,7 @@ func (c *Client) Unsent(ctx context.Context, sweep, trial string) ([]sweeps.Unse
 func (c *Client) Clean(ctx context.Context, nameOrID string, what sweeps.Clean) (sweeps.Cleaned, error) {
 	r, err := c.sweeps.CleanSweep(ctx, &pb.CleanSweepRequest{Sweep: nameOrID, Checkpoints: what.Checkpoints, Artifacts: what.Artifacts, DryRun: what.DryRun})
 	if err != nil {
-		return sweeps.Cleaned{}, c.explain(err)
+		return sweeps.Cleaned{}, c.translateError(err)
 	}
 	return sweeps.Cleaned{Checkpoints: r.GetCheckpoints(), Artifacts: r.GetArtifacts(), Unsent: r.GetUnsent(), ReusedBy: r.GetReusedBy()}, nil
 }

@@ -49,7 +49,7 @@ func NewIdentity(key *ecdsa.PrivateKey, certificate, authority []byte) (*Identit
 		return nil, err
 	}
 	i := &Identity{authority: ca}
-	return i, i.replace(key, certificate)
+	return i, i.setCertificate(key, certificate)
 }
 
 // MakeIdentity makes a key and has it signed. sign returns the certificate, and the authority's.
@@ -65,7 +65,7 @@ func MakeIdentity(sign func(request []byte) (certificate, authority []byte, err 
 	return NewIdentity(key, cert, ca)
 }
 
-func (i *Identity) replace(key *ecdsa.PrivateKey, certificate []byte) error {
+func (i *Identity) setCertificate(key *ecdsa.PrivateKey, certificate []byte) error {
 	leaf, err := x509.ParseCertificate(certificate)
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func ParseIdentity(text []byte) (*Identity, error) {
 
 // PEM returns the key, its certificate and the authority's.
 func (i *Identity) PEM() ([]byte, error) {
-	cert := i.current()
+	cert := i.certificate()
 	key, err := x509.MarshalECPrivateKey(cert.PrivateKey.(*ecdsa.PrivateKey))
 	if err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func (i *Identity) PEM() ([]byte, error) {
 	return append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: i.authority.Raw})...), nil
 }
 
-func (i *Identity) current() *tls.Certificate {
+func (i *Identity) certificate() *tls.Certificate {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.cert
@@ -117,10 +117,10 @@ func (i *Identity) current() *tls.Certificate {
 func (i *Identity) Fingerprint() string { return sweeps.Fingerprint(i.authority.Raw) }
 
 // Name is the member's name, as in its certificate.
-func (i *Identity) Name() string { return i.current().Leaf.Subject.CommonName }
+func (i *Identity) Name() string { return i.certificate().Leaf.Subject.CommonName }
 
 // Role is the member's role.
-func (i *Identity) Role() sweeps.Role { return roleOf(i.current().Leaf) }
+func (i *Identity) Role() sweeps.Role { return roleOf(i.certificate().Leaf) }
 
 func roleOf(leaf *x509.Certificate) sweeps.Role {
 	units := leaf.Subject.OrganizationalUnit
@@ -131,11 +131,11 @@ func roleOf(leaf *x509.Certificate) sweeps.Role {
 }
 
 // Expires is when the certificate expires.
-func (i *Identity) Expires() time.Time { return i.current().Leaf.NotAfter }
+func (i *Identity) Expires() time.Time { return i.certificate().Leaf.NotAfter }
 
 // Due reports whether the certificate should be renewed: it is in the last third of its life. An owner's is never due.
 func (i *Identity) Due(now time.Time) bool {
-	leaf := i.current().Leaf
+	leaf := i.certificate().Leaf
 	return i.Role() != sweeps.RoleOwner && now.After(leaf.NotAfter.Add(-leaf.NotAfter.Sub(leaf.NotBefore)/3))
 }
 
@@ -144,8 +144,8 @@ func As(i *Identity) grpc.DialOption { return withTLS(i.TLS()) }
 
 // TLS returns the configuration of a connection to the coordinator that authenticates as the member.
 func (i *Identity) TLS() *tls.Config {
-	c := clientTLS(func(chain []*x509.Certificate) error { return issuedBy(i.authority, chain) })
-	c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return i.current(), nil }
+	c := clientTLS(func(chain []*x509.Certificate) error { return verifyIssuedBy(i.authority, chain) })
+	c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return i.certificate(), nil }
 	return c
 }
 
@@ -153,7 +153,7 @@ func (i *Identity) TLS() *tls.Config {
 func (i *Identity) DashboardTLS() *tls.Config {
 	roots := x509.NewCertPool()
 	roots.AddCert(i.authority)
-	return &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots, ServerName: "localhost", Certificates: []tls.Certificate{*i.current()}}
+	return &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots, ServerName: "localhost", Certificates: []tls.Certificate{*i.certificate()}}
 }
 
 // BetweenWorkers returns the configuration of connections between workers, for both sides. Each side shows its certificate, and
@@ -163,8 +163,8 @@ func (i *Identity) BetweenWorkers() *tls.Config {
 	roots.AddCert(i.authority)
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, ClientAuth: tls.RequireAnyClientCert,
-		GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return i.current(), nil },
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return i.current(), nil },
+		GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return i.certificate(), nil },
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return i.certificate(), nil },
 		InsecureSkipVerify:   true, //nolint:gosec // a worker's certificate names no address, and VerifyConnection checks the rest
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if len(s.PeerCertificates) == 0 {
@@ -189,7 +189,7 @@ func Whose(addr string, identities []*Identity) int {
 	}
 	var found int
 	c := clientTLS(func(chain []*x509.Certificate) error {
-		found = slices.IndexFunc(identities, func(i *Identity) bool { return issuedBy(i.authority, chain) == nil })
+		found = slices.IndexFunc(identities, func(i *Identity) bool { return verifyIssuedBy(i.authority, chain) == nil })
 		return nil
 	})
 	c.ServerName = serverName(addr)
@@ -238,7 +238,7 @@ func presentToken(ctx context.Context, addr string, request *pb.JoinRequest, opt
 	var verified []byte
 	var mismatch atomic.Bool
 	config := clientTLS(func(chain []*x509.Certificate) (err error) {
-		verified, err = verify(chain, fingerprint)
+		verified, err = verifyPinnedAuthority(chain, fingerprint)
 		mismatch.Store(errors.Is(err, errOtherCoordinator))
 		return err
 	})
@@ -253,19 +253,19 @@ func presentToken(ctx context.Context, addr string, request *pb.JoinRequest, opt
 			sweeps.ErrUnavailable, errOtherCoordinator)
 	}
 	if err != nil {
-		return nil, nil, c.explain(err)
+		return nil, nil, c.translateError(err)
 	}
 	return r.GetCertificate(), verified, nil
 }
 
 var errOtherCoordinator = errors.New("the coordinator at this address is not the one that created the token")
 
-// verify returns the certificate of the authority, if it has the fingerprint and signed the coordinator's certificate.
-func verify(chain []*x509.Certificate, fingerprint string) ([]byte, error) {
+// verifyPinnedAuthority returns the certificate of the authority, if it has the fingerprint and signed the coordinator's certificate.
+func verifyPinnedAuthority(chain []*x509.Certificate, fingerprint string) ([]byte, error) {
 	if len(chain) < 2 || sweeps.Fingerprint(chain[1].Raw) != fingerprint {
 		return nil, errOtherCoordinator
 	}
-	return chain[1].Raw, issuedBy(chain[1], chain)
+	return chain[1].Raw, verifyIssuedBy(chain[1], chain)
 }
 
 // Renew gives the identity a new key, and a certificate for it.
@@ -276,7 +276,7 @@ func (c *Client) Renew(ctx context.Context, i *Identity) error {
 	}
 	r, err := c.access.Renew(ctx, &pb.RenewRequest{Request: request})
 	if err != nil {
-		return c.explain(err)
+		return c.translateError(err)
 	}
-	return i.replace(key, r.GetCertificate())
+	return i.setCertificate(key, r.GetCertificate())
 }

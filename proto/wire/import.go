@@ -14,9 +14,9 @@ import (
 
 // Limits on the trials, on their parameters in bytes, and on the points in one message.
 const (
-	importTrials = 1000
-	importBytes  = MaxMessage / 8
-	importPoints = 20_000
+	maxImportTrials = 1000
+	maxImportBytes  = MaxMessage / 8
+	maxImportPoints = 20_000
 )
 
 // Import records a sweep that another tool ran.
@@ -25,7 +25,7 @@ func (c *Client) Import(ctx context.Context, in sweeps.Imported) (*sweeps.SweepS
 	defer cancel()
 	stream, err := pb.NewImportServiceClient(c.conn).ImportSweep(ctx)
 	if err != nil {
-		return nil, c.explain(err)
+		return nil, c.translateError(err)
 	}
 	for m := range importMessages(in) {
 		if err = stream.Send(m); err != nil {
@@ -33,7 +33,7 @@ func (c *Client) Import(ctx context.Context, in sweeps.Imported) (*sweeps.SweepS
 		}
 	}
 	if err != nil && !errors.Is(err, io.EOF) { // after io.EOF, the answer has the cause
-		return nil, c.explain(err)
+		return nil, c.translateError(err)
 	}
 	r, err := stream.CloseAndRecv()
 	return c.statusOrError(r.GetSweep(), err)
@@ -55,19 +55,19 @@ func importMessages(in sweeps.Imported) iter.Seq[*pb.ImportSweepRequest] {
 		}
 		for _, t := range in.Trials {
 			params := t.Params.JSON()
-			tooLarge := size > 0 && size+len(params) > importBytes
-			full := len(m.GetTrials()) == importTrials || points >= importPoints || tooLarge
+			tooLarge := size > 0 && size+len(params) > maxImportBytes
+			full := len(m.GetTrials()) == maxImportTrials || points >= maxImportPoints || tooLarge
 			if full && !next() {
 				return
 			}
 			size += len(params)
-			first := min(len(t.Points), importPoints-points)
+			first := min(len(t.Points), maxImportPoints-points)
 			m.Trials = append(m.Trials, &pb.ImportedTrial{
 				ParamsJson: params, State: string(t.State), Stopped: t.Stopped, Error: t.Error, Attempts: int32(t.Attempts), Origin: string(t.Origin),
-				Started: stamp(t.Started), Ended: stamp(t.Ended), Points: Each(t.Points[:first], PointToProto),
+				Started: timeToProto(t.Started), Ended: timeToProto(t.Ended), Points: Each(t.Points[:first], PointToProto),
 			})
 			points += first
-			for more := range slices.Chunk(t.Points[first:], importPoints) {
+			for more := range slices.Chunk(t.Points[first:], maxImportPoints) {
 				if !next() {
 					return
 				}
@@ -99,7 +99,7 @@ func ImportedFromProto(trials []*pb.ImportedTrial) ([]sweeps.ImportedTrial, erro
 		}
 		out[i] = sweeps.ImportedTrial{
 			Params: params, State: state, Stopped: t.GetStopped(), Error: t.GetError(), Attempts: int(t.GetAttempts()), Origin: sweeps.OriginKind(t.GetOrigin()),
-			Started: unstamp(t.GetStarted()), Ended: unstamp(t.GetEnded()), Points: Each(t.GetPoints(), PointFromProto),
+			Started: timeFromProto(t.GetStarted()), Ended: timeFromProto(t.GetEnded()), Points: Each(t.GetPoints(), PointFromProto),
 		}
 	}
 	return out, nil

@@ -16,7 +16,7 @@ func (c *Client) ReportLauncher(ctx context.Context, r sweeps.LauncherReport) er
 		q.Sweeps[name] = &pb.LaunchStatus{Text: strings.ToValidUTF8(s.Text, "?"), Notable: s.Notable, NoGpu: s.NoGPU} // the text may quote a job's output
 	}
 	if _, err := c.sweeps.ReportLauncher(ctx, q); err != nil {
-		return c.explain(err)
+		return c.translateError(err)
 	}
 	return nil
 }

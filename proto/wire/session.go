@@ -19,7 +19,7 @@ type Session struct {
 func (c *Client) Session(ctx context.Context) (*Session, error) {
 	stream, err := c.workers.Session(ctx)
 	if err != nil {
-		return nil, c.explain(err)
+		return nil, c.translateError(err)
 	}
 	return &Session{stream, c}, nil
 }
@@ -27,14 +27,14 @@ func (c *Client) Session(ctx context.Context) (*Session, error) {
 // Send sends a message. After an error the session cannot be used any more; Recv
 // returns the cause.
 func (s *Session) Send(m WorkerMessage) error {
-	return s.client.explain(s.stream.Send(WorkerMessageToProto(m)))
+	return s.client.translateError(s.stream.Send(WorkerMessageToProto(m)))
 }
 
 // Recv waits for the coordinator's next message.
 func (s *Session) Recv() (CoordinatorMessage, error) {
 	p, err := s.stream.Recv()
 	if err != nil {
-		return nil, s.client.explain(err)
+		return nil, s.client.translateError(err)
 	}
 	return CoordinatorMessageFromProto(p)
 }

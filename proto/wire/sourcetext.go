@@ -85,7 +85,7 @@ func runFilesFromProto(p *pb.RunFiles) *sweeps.RunFiles {
 func (c *Client) SourceText(ctx context.Context, id sweeps.SweepID) (sweeps.SourceText, error) {
 	r, err := c.code.GetSourceText(ctx, &pb.GetSourceTextRequest{Sweep: string(id)})
 	if err != nil {
-		return sweeps.SourceText{}, c.explain(err)
+		return sweeps.SourceText{}, c.translateError(err)
 	}
 	return SourceTextFromProto(r.GetText()), nil
 }
@@ -94,7 +94,7 @@ func (c *Client) SourceText(ctx context.Context, id sweeps.SweepID) (sweeps.Sour
 func (c *Client) AttemptText(ctx context.Context, ref sweeps.AttemptRef) (sweeps.SourceText, *sweeps.Provenance, error) {
 	r, err := c.code.GetSourceText(ctx, &pb.GetSourceTextRequest{Sweep: string(ref.Sweep), Attempt: RefToProto(ref)})
 	if err != nil {
-		return sweeps.SourceText{}, nil, c.explain(err)
+		return sweeps.SourceText{}, nil, c.translateError(err)
 	}
 	if r.GetRun() == nil {
 		err = fmt.Errorf("%w: the coordinator is older than this swath\nhint: upgrade the coordinator", errors.ErrUnsupported)
@@ -106,7 +106,7 @@ func (c *Client) AttemptText(ctx context.Context, ref sweeps.AttemptRef) (sweeps
 func (c *Client) CompareCode(ctx context.Context, id sweeps.SweepID, project sweeps.SourceText) (sweeps.Warnings, error) {
 	r, err := c.code.CompareCode(ctx, &pb.CompareCodeRequest{Sweep: string(id), Project: SourceTextToProto(project.WithoutText())})
 	if err != nil {
-		return nil, c.explain(err)
+		return nil, c.translateError(err)
 	}
 	return Each(r.GetDifferences(), warningFromProto), nil
 }

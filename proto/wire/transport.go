@@ -39,8 +39,8 @@ func clientTLS(verify func(chain []*x509.Certificate) error) *tls.Config {
 	}
 }
 
-// issuedBy returns an error unless the chain starts with a valid coordinator certificate of the authority.
-func issuedBy(authority *x509.Certificate, chain []*x509.Certificate) error {
+// verifyIssuedBy returns an error unless the chain starts with a valid coordinator certificate of the authority.
+func verifyIssuedBy(authority *x509.Certificate, chain []*x509.Certificate) error {
 	if len(chain) == 0 {
 		return errors.New("the coordinator presented no certificate")
 	}
@@ -52,16 +52,16 @@ func issuedBy(authority *x509.Certificate, chain []*x509.Certificate) error {
 
 // withTLS is an option of [Dial] that encrypts the connection.
 func withTLS(c *tls.Config) grpc.DialOption {
-	return grpc.WithTransportCredentials(dialedName{credentials.NewTLS(c)})
+	return grpc.WithTransportCredentials(sniCredentials{credentials.NewTLS(c)})
 }
 
-// dialedName is TLS with the [serverName] of the address that a connection goes to.
-type dialedName struct {
+// sniCredentials is TLS with the [serverName] of the address that a connection goes to.
+type sniCredentials struct {
 	credentials.TransportCredentials
 }
 
 // ClientHandshake is part of gRPC's interface.
-func (d dialedName) ClientHandshake(ctx context.Context, addr string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (d sniCredentials) ClientHandshake(ctx context.Context, addr string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	if moved, ok := conn.(movedConn); ok {
 		addr = moved.addr
 	}
@@ -69,8 +69,8 @@ func (d dialedName) ClientHandshake(ctx context.Context, addr string, conn net.C
 }
 
 // Clone is part of gRPC's interface.
-func (d dialedName) Clone() credentials.TransportCredentials {
-	return dialedName{d.TransportCredentials.Clone()}
+func (d sniCredentials) Clone() credentials.TransportCredentials {
+	return sniCredentials{d.TransportCredentials.Clone()}
 }
 
 // movedConn is a connection to another address than the one given to [Dial].

@@ -19,25 +19,25 @@ func warningFromProto(p *pb.Warning) sweeps.Warning {
 	}
 }
 
-// predicates converts the warnings that released versions can show, and findings the others.
-func predicates(list sweeps.Warnings) []*pb.Warning {
+// legacyWarningsToProto converts the warnings that released versions can show, and findings the others.
+func legacyWarningsToProto(list sweeps.Warnings) []*pb.Warning {
 	return Each(list.Where(sweeps.WarningKind.IsPredicate), warningToProto)
 }
 
-func findings(list sweeps.Warnings) []*pb.Warning {
+func newerWarningsToProto(list sweeps.Warnings) []*pb.Warning {
 	return Each(list.Where(func(k sweeps.WarningKind) bool { return !k.IsPredicate() }), warningToProto)
 }
 
 // AddWarnings adds the warnings of a status to its sweep, also in the form that released clients read.
 func AddWarnings(p *pb.Sweep, list sweeps.Warnings) {
 	if len(list) > 0 {
-		p.Warnings = predicates(list)
+		p.Warnings = legacyWarningsToProto(list)
 	}
 	p.AllWarnings = &pb.WarningList{Warnings: Each(list, warningToProto)}
 }
 
-// allWarnings returns the warnings of a status. A released coordinator sends only some of them with a kind, and the others as notes.
-func allWarnings(p *pb.Sweep, sw *sweeps.Sweep, notes []string) sweeps.Warnings {
+// allWarningsFromProto returns the warnings of a status. A released coordinator sends only some of them with a kind, and the others as notes.
+func allWarningsFromProto(p *pb.Sweep, sw *sweeps.Sweep, notes []string) sweeps.Warnings {
 	if p.GetAllWarnings() != nil {
 		return Each(p.GetAllWarnings().GetWarnings(), warningFromProto)
 	}

@@ -57,7 +57,7 @@ func TestTrialRoundTrip(t *testing.T) {
 	}
 }
 
-func TestPersonRoundTrip(t *testing.T) {
+func TestUserUsageRoundTrip(t *testing.T) {
 	want := sweeps.PersonUsage{
 		PersonDay: sweeps.PersonDay{By: "anna", Day: "2026-12-01", Trials: 3, Slots: time.Hour, GPUs: time.Minute},
 		SlotsNow:  4, GPUsNow: 1.5, Quota: sweeps.Quota{Slots: 16, GPUs: 2.5, GPUHours: 500},
@@ -186,13 +186,13 @@ func TestMessagesRoundTrip(t *testing.T) {
 // TestErrorClasses sends an error of every class: errors.Is must answer on the other side
 // as on this one, and the text must be the one that was written.
 func TestErrorClasses(t *testing.T) {
-	for _, c := range classes {
+	for _, c := range errorCodes {
 		sent := fmt.Errorf("%w: the details", c.err)
 		got := ErrorFromStatus(ErrorToStatus(sent))
 		if !errors.Is(got, c.err) || got.Error() != sent.Error() {
 			t.Errorf("%v arrives as %v", sent, got)
 		}
-		for _, other := range classes {
+		for _, other := range errorCodes {
 			if !errors.Is(c.err, other.err) && errors.Is(got, other.err) {
 				t.Errorf("%v arrives as %v too", sent, other.err)
 			}

@@ -16,7 +16,7 @@ import (
 
 func TestJoin(t *testing.T) {
 	t.Parallel()
-	home, box, person, guest := t.TempDir(), harness.WorkerHome(t), t.TempDir(), t.TempDir()
+	home, box, userHome, guest := t.TempDir(), harness.WorkerHome(t), t.TempDir(), t.TempDir()
 	c, addr, secret := harness.Encrypted(t, home)
 	file := harness.FakeSweep(t, "joined", "method: grid\nparameters: {x: {values: [1, 2]}}")
 
@@ -40,13 +40,13 @@ func TestJoin(t *testing.T) {
 		return w
 	}
 	w := worker()
-	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "user", "--name", "anna"), "--home", person).Want(t, 0).Stdout(t, "anna is a user")
+	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "user", "--name", "anna"), "--home", userHome).Want(t, 0).Stdout(t, "anna is a user")
 	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "viewer"), "--home", guest).Want(t, 0).Stdout(t, "is a viewer")
 	harness.Swath(t, "submit", file, "--home", guest).Want(t, 2).Stderr(t, "joined as viewer")
-	harness.Swath(t, "submit", file, "--home", person).Want(t, 0)
+	harness.Swath(t, "submit", file, "--home", userHome).Want(t, 0)
 	harness.Swath(t, "watch", "joined", "--home", guest).Want(t, 0).Stdout(t, "2 trials: 2 finished")
 	harness.Swath(t, "status", "joined", "--home", home).Want(t, 0).Stdout(t, "anna")
-	harness.Swath(t, "token", "ls", "--home", person).Want(t, 2).Stderr(t, "joined as user")
+	harness.Swath(t, "token", "ls", "--home", userHome).Want(t, 2).Stderr(t, "joined as user")
 
 	harness.Swath(t, "worker", "--join", addr+"/"+secret, "--home", t.TempDir(), "--name", "spare", "--idle-exit", "1ms").Want(t, 0)
 	harness.Swath(t, "token", "revoke", "spare", "--home", home).Want(t, 0).Stdout(t, "worker spare").Stderr(t, "can join again with the token "+tokenID(t, home))
@@ -55,7 +55,7 @@ func TestJoin(t *testing.T) {
 
 	// Whoever is revoked while she watches is told so.
 	slow := harness.FakeSweep(t, "slow", "method: grid\nparameters: {x: {values: [1]}}\nresources: {gpus: 99}")
-	harness.Swath(t, "submit", slow, "--home", person).Want(t, 0)
+	harness.Swath(t, "submit", slow, "--home", userHome).Want(t, 0)
 	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "viewer", "--name", "carl"), "--home", guest).Want(t, 0)
 	watching := harness.Start(t, "watch", "slow", "--home", guest)
 	testutil.Until(t, "the watch to begin", func() bool { return strings.Contains(watching.Stdout()+watching.Stderr(), "slow") })
@@ -76,12 +76,12 @@ func TestJoin(t *testing.T) {
 
 	harness.Swath(t, "token", "revoke", "box", "--home", home).Want(t, 0).Stdout(t, "worker box")
 	testutil.Until(t, "the revoked worker to be told", func() bool { return strings.Contains(w.Stderr(), "revoked") })
-	harness.Swath(t, "workers", "--home", person).Want(t, 0)
+	harness.Swath(t, "workers", "--home", userHome).Want(t, 0)
 	w.Stop()
 
 	// What is secret is the owner's alone.
-	for _, folder := range []string{filepath.Join(home, "access"), filepath.Join(box, "identities")} {
-		err := filepath.Walk(folder, func(path string, info os.FileInfo, err error) error {
+	for _, dir := range []string{filepath.Join(home, "access"), filepath.Join(box, "identities")} {
+		err := filepath.Walk(dir, func(path string, info os.FileInfo, err error) error {
 			if err == nil && info.Mode().Perm()&0o077 != 0 && filepath.Base(path) != "login" {
 				err = fmt.Errorf("%s has mode %v", path, info.Mode())
 			}
@@ -107,13 +107,13 @@ func tokenID(t *testing.T, home string) string {
 // A coordinator that was restored on another machine knows its members.
 func TestRestoredMembers(t *testing.T) {
 	t.Parallel()
-	home, person, restored, file := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "home"), filepath.Join(t.TempDir(), "b.tar")
+	home, userHome, restored, file := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "home"), filepath.Join(t.TempDir(), "b.tar")
 	c, addr, _ := harness.Encrypted(t, home)
-	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "admin"), "--home", person).Want(t, 0)
-	harness.Swath(t, "backup", file, "--home", person).Want(t, 0)
+	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "admin"), "--home", userHome).Want(t, 0)
+	harness.Swath(t, "backup", file, "--home", userHome).Want(t, 0)
 	harness.Swath(t, "log", "--home", home).Want(t, 0).Stdout(t, "backup")
 	c.Stop().Want(t, 0)
 	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0).Stderr(t, "that were revoked after 20", "swath token ls")
 	harness.Start(t, "coordinator", "--home", restored, "--listen", "0.0.0.0:"+addr[strings.LastIndex(addr, ":")+1:]).Printed("coordinator ready")
-	harness.Swath(t, "ls", "--home", person).Want(t, 0).Stderr(t, "no sweeps")
+	harness.Swath(t, "ls", "--home", userHome).Want(t, 0).Stderr(t, "no sweeps")
 }

@@ -108,7 +108,7 @@ func TestAgain(t *testing.T) {
 }
 
 // A file's sweep is the one that was run in the same directory, regardless of which names are taken.
-func TestAgainInAnotherFolder(t *testing.T) {
+func TestAgainInAnotherDirectory(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	run := func(dir string, says ...string) {
@@ -132,7 +132,7 @@ func TestAgainInAnotherFolder(t *testing.T) {
 }
 
 // If a script is fixed after submission, the fixed version runs.
-func TestRerunOfAMendedProgram(t *testing.T) {
+func TestRerunOfAFixedProgram(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProject(t, "")
 	p.Write("exp/trial.sh", "[ $SWATH_INDEX = 0 ] || exit 1; echo loss=1")

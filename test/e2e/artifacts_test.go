@@ -73,7 +73,7 @@ command:
 }
 
 // A script that takes its output path from an option writes into the trial's directories.
-func TestFoldersInACommand(t *testing.T) {
+func TestDirectoriesInACommand(t *testing.T) {
 	t.Parallel()
 	file := harness.Write(t, "made.yaml", "name: made\nmethod: grid\ncommand: [mkdir, \"${artifacts}/model-${index}\", \"${envvar:SWATH_CHECKPOINT_DIR}/a\"]\nparameters: {x: {values: [1, 2]}}\n")
 	home := t.TempDir()

@@ -212,13 +212,13 @@ func TestWhoMayBringASweepBack(t *testing.T) {
 	home, backups := t.TempDir(), t.TempDir()
 	_, addr, secret := harness.Encrypted(t, home, "--backup-to", backups, "--backup-every", "100ms")
 	harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", harness.WorkerHome(t), "--gpus", "none").Printed("worker .* ready")
-	people := map[string]string{}
+	users := map[string]string{}
 	for _, name := range []string{"anna", "ben"} {
-		people[name] = t.TempDir()
-		harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "user", "--name", name), "--home", people[name]).Want(t, 0)
+		users[name] = t.TempDir()
+		harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "user", "--name", name), "--home", users[name]).Want(t, 0)
 	}
 	as := func(name string, args ...string) harness.Outcome {
-		return harness.Swath(t, append(args, "--home", people[name], "--coordinator", addr)...)
+		return harness.Swath(t, append(args, "--home", users[name], "--coordinator", addr)...)
 	}
 	as("anna", "submit", harness.FakeSweep(t, "hers", "method: grid\nparameters: {x: {values: [1]}}")).Want(t, 0)
 	as("anna", "watch", "hers").Want(t, 0)

@@ -32,8 +32,8 @@ func TestChangedFile(t *testing.T) {
 		{"program", "", "command: [sh,", "command: [bash,", nil,
 			"command cannot change after the sweep was submitted", "differs from the file of changed in command, which changes the trials"},
 	} {
-		for _, verb := range []string{"edit", "run", "beside"} {
-			t.Run(c.name+"/"+verb, func(t *testing.T) {
+		for _, command := range []string{"edit", "run", "beside"} {
+			t.Run(c.name+"/"+command, func(t *testing.T) {
 				t.Parallel()
 				home := t.TempDir()
 				g := harness.NewGated(t, "changed", 3, c.more)
@@ -55,7 +55,7 @@ func TestChangedFile(t *testing.T) {
 				g.Open()
 
 				name, again := "changed", []string{"run", g.File, "--home", home, "--slots", "1"}
-				switch verb {
+				switch command {
 				case "edit":
 					edit := harness.Swath(t, "edit", "changed", g.File, "--home", home, "--yes", "--no-check")
 					if c.refused != "" {
@@ -106,7 +106,7 @@ func TestGoalChangesWhileTheSweepIsFollowed(t *testing.T) {
 }
 
 // A broken setup is fixed while the run waits for it.
-func TestBrokenSetupIsMended(t *testing.T) {
+func TestBrokenSetupIsFixed(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	g := harness.NewGated(t, "broken", 2, "setup: 'echo no such package >&2; false'")

@@ -17,15 +17,15 @@ import (
 
 // A local image directory is checked before anything is recorded: for contents that no trial could train on, and for anything that the
 // trials request but that is missing.
-func TestImageFolderIsLookedInto(t *testing.T) {
+func TestImageDirectoryIsChecked(t *testing.T) {
 	t.Parallel()
 	var picture bytes.Buffer
 	if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, 16, 16))); err != nil {
 		t.Fatal(err)
 	}
 	data := t.TempDir()
-	for folder, n := range map[string]int{"pets/train/cat": 30, "pets/train/dog": 20, "pets/val/cat": 1, "pets/val/dog": 1, "stray/train": 1, "stray/train/dog": 20, "stray/val/dog": 1} {
-		dir := filepath.Join(data, filepath.FromSlash(folder))
+	for imageDir, n := range map[string]int{"pets/train/cat": 30, "pets/train/dog": 20, "pets/val/cat": 1, "pets/val/dog": 1, "stray/train": 1, "stray/train/dog": 20, "stray/val/dog": 1} {
+		dir := filepath.Join(data, filepath.FromSlash(imageDir))
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			t.Fatal(err)
 		}

@@ -195,7 +195,7 @@ func TestCancelStopsTheTrials(t *testing.T) {
 	}
 }
 
-func TestInterruptedRunGoesOn(t *testing.T) {
+func TestInterruptedRunResumes(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGated(t, "interrupted", 4, "")
 	home := t.TempDir()

@@ -17,7 +17,7 @@ import (
 
 // Two workers with no shared directory run a two-file Python program that neither has, including its uncommitted changes. What ran is
 // recorded as for a local run.
-func TestTheProgramsFolderTravels(t *testing.T) {
+func TestTheProgramsDirectoryIsUploaded(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("no python3 here")
@@ -60,7 +60,7 @@ print("step=1 loss=%g" % loss())
 }
 
 // Sweeps that are submitted concurrently from one directory upload a single copy of it.
-func TestFoldersTravelAtTheSameTime(t *testing.T) {
+func TestDirectoriesAreUploadedConcurrently(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProject(t, "")
 	p.Write("exp/table.bin", strings.Repeat("0123456789abcdef", 1<<18)) // takes a while
@@ -86,7 +86,7 @@ func TestFoldersTravelAtTheSameTime(t *testing.T) {
 }
 
 // A directory that is too large is not copied. A worker that does not have it reports that, and no trial uses up a retry.
-func TestFolderTooLarge(t *testing.T) {
+func TestDirectoryTooLarge(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProject(t, "")
 	large := filepath.Join(p.Dir, "exp", "faces.bin")

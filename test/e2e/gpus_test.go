@@ -159,8 +159,8 @@ command: [sh, -c, 'echo "sees ${CUDA_VISIBLE_DEVICES-all}"; : > "`+together+`/$S
 	}
 }
 
-// TestASweepOnTheProcessorKeepsNoGPUIdle: it has taken all slots, and a sweep on GPUs runs to its end beside it.
-func TestASweepOnTheProcessorKeepsNoGPUIdle(t *testing.T) {
+// TestASweepOnTheCPUKeepsNoGPUIdle: it has taken all slots, and a sweep on GPUs runs to its end beside it.
+func TestASweepOnTheCPUKeepsNoGPUIdle(t *testing.T) {
 	standInGPUs(t)
 	_, addr := harness.Coordinator(t, t.TempDir())
 	harness.Worker(t, addr)
@@ -222,8 +222,8 @@ func TestBuiltInTrainersGetGPUsWhenAsked(t *testing.T) {
 	file := harness.Write(t, "a.yaml", small+"auto}}\n")
 	harness.Swath(t, "run", file, "--home", t.TempDir(), "--gpus", "none").Want(t, 0)
 	standInGPUs(t)
-	for _, verb := range []string{"plan", "run"} {
-		harness.Swath(t, verb, file, "--home", t.TempDir()).Want(t, 0).
+	for _, command := range []string{"plan", "run"} {
+		harness.Swath(t, command, file, "--home", t.TempDir()).Want(t, 0).
 			Stderr(t, "the trials train on the CPU, and leave ", "--set device=gpu")
 	}
 	if o := harness.Swath(t, "plan", harness.Write(t, "b.yaml", small+"gpu}}\nresources: {gpus: 0}\n")); o.Code == 0 || !strings.Contains(o.Err, "add resources: {gpus: 1}") {
@@ -262,8 +262,8 @@ func TestALibrarySweepTrainsOnEmulatedGPUs(t *testing.T) {
 		run = append(run, "--set", set)
 	}
 	results := func(at []string, more ...string) []harness.Row {
-		verb := map[string]string{"--home": "run", "--coordinator": "submit"}[at[0]]
-		harness.Swath(t, slices.Concat([]string{verb}, run, at, more)...).Want(t, 0)
+		command := map[string]string{"--home": "run", "--coordinator": "submit"}[at[0]]
+		harness.Swath(t, slices.Concat([]string{command}, run, at, more)...).Want(t, 0)
 		harness.Swath(t, append(at, "watch", "vit-heads")...).Want(t, 0)
 		return harness.ParseRows(t, harness.Swath(t, append(at, "results", "vit-heads", "--format", "jsonl", "--sort", "index")...).Want(t, 0))
 	}

@@ -18,11 +18,11 @@ import (
 // After a login, changes and answers are about that coordinator, whatever ran on this machine. What only the home has is found, too.
 func TestTheHomeAndTheLogin(t *testing.T) {
 	t.Parallel()
-	lab, person, dir := t.TempDir(), t.TempDir(), t.TempDir()
+	lab, user, dir := t.TempDir(), t.TempDir(), t.TempDir()
 	as := func(args ...string) harness.Outcome {
 		t.Helper()
 		cmd := exec.Command(harness.Self(t), args...)
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), harness.AsProgram+"=1", "SWATH_HOME="+person)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), harness.AsProgram+"=1", "SWATH_HOME="+user)
 		var out, errs strings.Builder
 		cmd.Stdout, cmd.Stderr = &out, &errs
 		_ = cmd.Run() // the exit code says it
@@ -40,10 +40,10 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	as("submit", file, "--name", "there").Want(t, 0)
 	as("status", "there").Want(t, 0).Stdout(t, "there")
 	as("status").Want(t, 0).Stderr(t, "there, the latest sweep of this directory, at the coordinator "+addr)
-	if o := as("ls").Want(t, 0).Stderr(t, addr, "--home "+person); strings.Contains(o.Out, "both") || !strings.Contains(o.Out, "there") {
+	if o := as("ls").Want(t, 0).Stderr(t, addr, "--home "+user); strings.Contains(o.Out, "both") || !strings.Contains(o.Out, "there") {
 		t.Errorf("ls lists\n%s\nwant the sweeps of the coordinator", o.Out)
 	}
-	if o := as("ls", "--home", person).Want(t, 0); strings.Contains(o.Out, "there") || !strings.Contains(o.Out, "both") {
+	if o := as("ls", "--home", user).Want(t, 0); strings.Contains(o.Out, "there") || !strings.Contains(o.Out, "both") {
 		t.Errorf("ls --home lists\n%s\nwant the sweeps of the home", o.Out)
 	}
 	for _, subject := range []string{"results both", "results bot*", "logs both/0", "tag both/0 good"} {
@@ -52,18 +52,18 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	as("status", "neither").Want(t, 2).Stderr(t, "neither")
 
 	as("submit", file).Want(t, 0)
-	as("status", "both").Want(t, 0).Stdout(t, "0/1").Stderr(t, "both at the coordinator of the last login, "+addr, "--home "+person)
+	as("status", "both").Want(t, 0).Stdout(t, "0/1").Stderr(t, "both at the coordinator of the last login, "+addr, "--home "+user)
 	as("cancel", "both").Want(t, 0).Stdout(t, "both is cancelled").Stderr(t, addr)
-	as("status", "both", "--home", person).Want(t, 0).Stdout(t, "finished")
+	as("status", "both", "--home", user).Want(t, 0).Stdout(t, "finished")
 	as("run", file, "--name", "later").Want(t, 0)
-	as("results").Want(t, 0).Stderr(t, "later, the latest sweep of this directory, in the home "+person)
+	as("results").Want(t, 0).Stderr(t, "later, the latest sweep of this directory, in the home "+user)
 	as("rm", "both", "--yes").Want(t, 0).Stdout(t, "both is removed")
 	as("status", "both").Want(t, 0).Stdout(t, "finished")
 
 	// A local run keeps running while the user works with the coordinator.
 	free := filepath.Join(dir, "free")
 	waits := harness.Write(t, "waits.yaml", "name: waits\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, \"until [ -e '"+free+"' ]; do sleep 0.1; done; echo loss=1\"]\nparameters: {x: {value: 1}}\n")
-	run := harness.Start(t, "run", waits, "--home", person, "--gpus", "none")
+	run := harness.Start(t, "run", waits, "--home", user, "--gpus", "none")
 	testutil.Until(t, "the run to begin", func() bool { return as("status", "waits").Code == 0 })
 	as("submit", file, "--name", "meanwhile").Want(t, 0)
 	if o := as("ls").Want(t, 0); strings.Contains(o.Out, "waits") || !strings.Contains(o.Out, "meanwhile") {
@@ -74,7 +74,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 
 	// The coordinator is off: the home still answers, and says so.
 	c.Stop()
-	as("results", "both").Want(t, 0).Stderr(t, addr+", does not respond", "using the home "+person)
+	as("results", "both").Want(t, 0).Stderr(t, addr+", does not respond", "using the home "+user)
 	as("results").Want(t, 0).Stderr(t, "does not respond", "later, the latest sweep")
 	as("status", "there").Want(t, 3).Stderr(t, "does not respond")
 
@@ -87,7 +87,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	began := time.Now()
 	as("results", "both").Want(t, 0).Stderr(t, "does not respond")
 	t.Log("with a silent coordinator, the home answered after", time.Since(began))
-	if _, err := os.Stat(filepath.Join(person, "state.db")); err != nil {
+	if _, err := os.Stat(filepath.Join(user, "state.db")); err != nil {
 		t.Error(err)
 	}
 }

@@ -357,7 +357,7 @@ func TestHints(t *testing.T) {
 func checkSyntax(t *testing.T, tree map[string]string, at, command string) {
 	t.Helper()
 	words := strings.Fields(command)[1:]
-	if formatVerb.MatchString(words[0]) || words[0] == "COMMAND" {
+	if formatDirective.MatchString(words[0]) || words[0] == "COMMAND" {
 		return
 	}
 	help, exists := tree[strings.Join(words[:min(2, len(words))], " ")]

@@ -23,10 +23,10 @@ type suggestion struct {
 }
 
 var (
-	quotedCommand = regexp.MustCompile("`(swath [^`[][^`]*)`")
-	formatVerb    = regexp.MustCompile(`%(\[\d\])?[-.\d]*[a-z]`)
-	homeFlag      = regexp.MustCompile(" --home [^ `]+") // swath adds it to the commands of a message
-	hintVariable  = regexp.MustCompile(`(?i)hint|fix|remedy`)
+	quotedCommand   = regexp.MustCompile("`(swath [^`[][^`]*)`")
+	formatDirective = regexp.MustCompile(`%(\[\d\])?[-.\d]*[a-z]`)
+	homeFlag        = regexp.MustCompile(" --home [^ `]+") // swath adds it to the commands of a message
+	hintVariable    = regexp.MustCompile(`(?i)hint|fix|remedy`)
 )
 
 // mentions are commands that need arguments. A message that has one of them alone names the command, and does not suggest a command line.
@@ -44,7 +44,7 @@ func commandsIn(text string) (commands []string) {
 
 // printedAs reports whether a line of output has this hint.
 func (s suggestion) printedAs(line string) bool {
-	parts := formatVerb.Split(s.text, -1)
+	parts := formatDirective.Split(s.text, -1)
 	for i, part := range parts {
 		parts[i] = regexp.QuoteMeta(part)
 	}

@@ -45,7 +45,7 @@ func TestTwoRunsOnOneHome(t *testing.T) {
 }
 
 // If the run that works on three sweeps is interrupted, one of the other two runs takes over both sweeps that are left.
-func TestTwoRunsGoOnTogether(t *testing.T) {
+func TestTwoRunsContinueTogether(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	a, b, c := harness.NewGated(t, "first", 1, ""), harness.NewGated(t, "second", 1, ""), harness.NewGated(t, "third", 1, "")
@@ -82,9 +82,9 @@ func TestInterruptedRunLeavesNothingUnsaid(t *testing.T) {
 	second.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "has ended; continuing in this one")
 	c.Open()
 	harness.Swath(t, hinted(t, said.Err, "resume third")...).Want(t, 0).Stdout(t, "2 trials: 2 finished")
-	for _, verb := range []string{"ls", "status"} {
-		if o := harness.Swath(t, verb, "first", "--home", home).Want(t, 0); !strings.Contains(o.Out, "interrupted") || strings.Contains(o.Out, "  running") {
-			t.Errorf("swath %s says\n%s", verb, o.Out)
+	for _, command := range []string{"ls", "status"} {
+		if o := harness.Swath(t, command, "first", "--home", home).Want(t, 0); !strings.Contains(o.Out, "interrupted") || strings.Contains(o.Out, "  running") {
+			t.Errorf("swath %s says\n%s", command, o.Out)
 		}
 	}
 	a.Open()
@@ -92,7 +92,7 @@ func TestInterruptedRunLeavesNothingUnsaid(t *testing.T) {
 }
 
 // Where no coordinator runs on the home, what has to run runs there.
-func TestVerbsWorkWhereNobodyRuns(t *testing.T) {
+func TestCommandsWorkWithoutACoordinator(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	g := harness.NewGated(t, "alone", 4, "")
@@ -136,7 +136,7 @@ func TestRerunAfterCancel(t *testing.T) {
 
 // A file with a change that does not affect the trials resumes its sweep. A file that describes different trials starts a new sweep, and
 // swath reports that.
-func TestEditedFileGoesOn(t *testing.T) {
+func TestEditedFileResumes(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	g := harness.NewGated(t, "edited", 3, "retries: 0")
@@ -158,7 +158,7 @@ func TestEditedFileGoesOn(t *testing.T) {
 
 // A file with reordered parameters has the same trials, so its sweep resumes. This also holds after an edit, when trials are numbered by
 // two versions of the file.
-func TestReorderedFileGoesOn(t *testing.T) {
+func TestReorderedFileResumes(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	const inOrder, reordered = "{x: {values: [0, 1, 2, 3, 4]}, y: {values: [0, 1, 2]}}", "{y: {values: [0, 1, 2]}, x: {values: [0, 1, 2, 3, 4]}}"

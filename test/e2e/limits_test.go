@@ -9,9 +9,9 @@ import (
 	"swath/test/harness"
 )
 
-// TestLimitsOnResults: the best trial is the best of those that keep the limits, wherever it is named, and a limit may change
+// TestMetricConstraints: the best trial is the best of those that keep the limits, wherever it is named, and a limit may change
 // after the trials have run.
-func TestLimitsOnResults(t *testing.T) {
+func TestMetricConstraints(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	text := `name: s

@@ -18,9 +18,9 @@ import (
 // TestCoordinatorWithANewAddress: its members know it there, without another token.
 func TestCoordinatorWithANewAddress(t *testing.T) {
 	t.Parallel()
-	home, box, person := t.TempDir(), harness.WorkerHome(t), t.TempDir()
+	home, box, userHome := t.TempDir(), harness.WorkerHome(t), t.TempDir()
 	c, old, secret := harness.Encrypted(t, home)
-	harness.Swath(t, "login", harness.Token(t, home, old, "--role", "user", "--name", "anna"), "--home", person).Want(t, 0)
+	harness.Swath(t, "login", harness.Token(t, home, old, "--role", "user", "--name", "anna"), "--home", userHome).Want(t, 0)
 	w := harness.Start(t, "worker", "--join", old+"/"+secret, "--home", box, "--name", "box")
 	w.Printed("worker .* ready")
 	w.Stop().Want(t, 0)
@@ -28,15 +28,15 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 	c.Stop()
 
 	// While it is away, nobody reads that there are no sweeps.
-	harness.Swath(t, "ls", "--home", person).Want(t, 3).Stderr(t, old, "does not respond")
+	harness.Swath(t, "ls", "--home", userHome).Want(t, 3).Stderr(t, old, "does not respond")
 
 	c, addr, _ := harness.Encrypted(t, home)
 	if addr == old {
 		t.Skip("the coordinator got its old port again")
 	}
-	harness.Swath(t, "ls", "--home", person, "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "login", addr, "--home", person).Want(t, 0).Stdout(t, "anna is logged in")
-	harness.Swath(t, "ls", "--home", person).Want(t, 0)
+	harness.Swath(t, "ls", "--home", userHome, "--coordinator", addr).Want(t, 0)
+	harness.Swath(t, "login", addr, "--home", userHome).Want(t, 0).Stdout(t, "anna is logged in")
+	harness.Swath(t, "ls", "--home", userHome).Want(t, 0)
 	for _, args := range [][]string{{"--coordinator", addr}, {"--join", addr + "/" + secret}} {
 		w = harness.Start(t, append([]string{"worker", "--home", box, "--name", "box"}, args...)...)
 		w.Printed("worker .* ready")
@@ -69,9 +69,9 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 	if other == old || other == before || open == old || open == before {
 		t.Skip("another coordinator got a port at which anna has logged in")
 	}
-	harness.Swath(t, "ls", "--home", person, "--coordinator", other).Want(t, 2).Stderr(t, "swath token create")
-	harness.Swath(t, "ls", "--home", person, "--coordinator", open).Want(t, 0)
-	harness.Swath(t, "login", open, "--home", person).Want(t, 2).Stderr(t, "accepts you without a login")
+	harness.Swath(t, "ls", "--home", userHome, "--coordinator", other).Want(t, 2).Stderr(t, "swath token create")
+	harness.Swath(t, "ls", "--home", userHome, "--coordinator", open).Want(t, 0)
+	harness.Swath(t, "login", open, "--home", userHome).Want(t, 2).Stderr(t, "accepts you without a login")
 	c.Stop()
 }
 

@@ -15,8 +15,8 @@ import (
 	"swath/test/harness"
 )
 
-// TestNews: users are notified when their sweep ends, is paused or has a failed trial, even if the webhook fails at first.
-func TestNews(t *testing.T) {
+// TestNotifications: users are notified when their sweep ends, is paused or has a failed trial, even if the webhook fails at first.
+func TestNotifications(t *testing.T) {
 	var mu sync.Mutex
 	var heard []string
 	asked := 0

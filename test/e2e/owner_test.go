@@ -12,8 +12,8 @@ import (
 	"swath/test/harness"
 )
 
-// TestAnotherPersonsSweep: nobody stops a colleague's sweep by accident.
-func TestAnotherPersonsSweep(t *testing.T) {
+// TestAnotherUsersSweep: nobody stops a colleague's sweep by accident.
+func TestAnotherUsersSweep(t *testing.T) {
 	_, addr := harness.Coordinator(t, t.TempDir())
 	cl, err := home.Route{Home: t.TempDir()}.Dial(addr)
 	if err != nil {
@@ -29,9 +29,9 @@ func TestAnotherPersonsSweep(t *testing.T) {
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
 	file := harness.FakeSweep(t, "edited", "method: grid\nparameters: {x: {values: [1, 2, 3]}}")
 	for _, line := range []string{"pause of-anna", "cancel of-anna", "resume of-anna", "rerun of-anna --failed", "reread of-anna --metrics loss"} {
-		verb, _, _ := strings.Cut(line, " ")
-		if o := do(strings.Fields(line)...); o.Code == 0 || !strings.Contains(o.Err, "sweep of-anna belongs to anna: "+verb+" it?") {
-			t.Errorf("%s: exit code %d, %s", verb, o.Code, o.Err)
+		command, _, _ := strings.Cut(line, " ")
+		if o := do(strings.Fields(line)...); o.Code == 0 || !strings.Contains(o.Err, "sweep of-anna belongs to anna: "+command+" it?") {
+			t.Errorf("%s: exit code %d, %s", command, o.Code, o.Err)
 		}
 	}
 	if o := do("edit", "of-anna", file); o.Code == 0 || strings.Contains(o.Err, "changed") {

@@ -69,7 +69,7 @@ parameters:
 }
 
 // When PBT explores, a built-in trainer resumes from a checkpoint that was saved with a different learning rate.
-func TestPopulationOfRealTrainings(t *testing.T) {
+func TestPopulationOfRealTrainingRuns(t *testing.T) {
 	t.Parallel()
 	const file = `method: pbt
 metric: {name: test_accuracy, goal: maximize}

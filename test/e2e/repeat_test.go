@@ -98,8 +98,8 @@ const (
 // checkExplainedCommand runs the command of explain in a fresh shell, and compares its output with the trial's.
 func checkExplainedCommand(t *testing.T, trial string, flags ...string) {
 	t.Helper()
-	swath := func(verb string) string {
-		return harness.Swath(t, append([]string{verb, trial}, flags...)...).Want(t, 0).Out
+	swath := func(subcommand string) string {
+		return harness.Swath(t, append([]string{subcommand, trial}, flags...)...).Want(t, 0).Out
 	}
 	said := swath("explain")
 	m := regexp.MustCompile(`(?m)^  command: (.* mkdir -p (\S+)/artifacts .*)$`).FindStringSubmatch(said)

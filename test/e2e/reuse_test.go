@@ -64,13 +64,13 @@ func TestReuse(t *testing.T) {
 
 	// Where the file forbids it, its line is named, before anything is begun.
 	chain := harness.FakeSweep(t, "chain", "method: grid\ncontinue: steps\nparameters: {steps: {values: [1, 2]}}")
-	for _, verb := range []string{"plan", "submit", "run"} {
-		o := harness.Swath(t, verb, chain, "--home", home, "--reuse").Want(t, 2)
+	for _, command := range []string{"plan", "submit", "run"} {
+		o := harness.Swath(t, command, chain, "--home", home, "--reuse").Want(t, 2)
 		if want := "chain.yaml:5:1: error: reuse and continue cannot be combined"; !strings.Contains(o.Err, want) || strings.HasPrefix(o.Err, "error:") {
-			t.Errorf("%s says %q, want %q", verb, o.Err, want)
+			t.Errorf("%s says %q, want %q", command, o.Err, want)
 		}
 		if o.Out != "" {
-			t.Errorf("%s goes on: %q", verb, o.Out)
+			t.Errorf("%s goes on: %q", command, o.Out)
 		}
 	}
 }

@@ -34,9 +34,9 @@ func TestRm(t *testing.T) {
 		t.Errorf("%v: %q", err, o.Out)
 	}
 	harness.Swath(t, append(at, "results", "first")...).Want(t, 2).Stderr(t, `no sweep "first"`)
-	for _, folder := range []string{"logs", "checkpoints"} {
-		if left, _ := os.ReadDir(filepath.Join(home, folder)); len(left) != 0 {
-			t.Errorf("left in %s: %v", folder, left)
+	for _, dir := range []string{"logs", "checkpoints"} {
+		if left, _ := os.ReadDir(filepath.Join(home, dir)); len(left) != 0 {
+			t.Errorf("left in %s: %v", dir, left)
 		}
 	}
 	// Nothing is there to be reused any more.

@@ -35,8 +35,8 @@ func TestRoles(t *testing.T) {
 		"drain": "box", "token": "ls", "backup": filepath.Join(dir, "SWEEP.tar"),
 	}
 	for i, role := range []string{"viewer", "user", "admin"} {
-		person, sweep := t.TempDir(), "of-"+role
-		harness.Swath(t, "login", harness.Token(t, home, addr, "--role", role, "--name", role), "--home", person).Want(t, 0)
+		member, sweep := t.TempDir(), "of-"+role
+		harness.Swath(t, "login", harness.Token(t, home, addr, "--role", role, "--name", role), "--home", member).Want(t, 0)
 		harness.Swath(t, "submit", file, "--name", sweep, "--home", home).Want(t, 0)
 		harness.Swath(t, "watch", sweep, "--home", home).Want(t, 0)
 		for row := range strings.Lines(table) {
@@ -51,7 +51,7 @@ func TestRoles(t *testing.T) {
 				if m[1] == "rm" {
 					harness.Swath(t, "watch", sweep, "--home", home) // its trials may still be ending
 				}
-				args := append([]string{m[1], "--home", person, "--coordinator", addr}, strings.Fields(strings.ReplaceAll(rest, "SWEEP", sweep))...)
+				args := append([]string{m[1], "--home", member, "--coordinator", addr}, strings.Fields(strings.ReplaceAll(rest, "SWEEP", sweep))...)
 				if changes && m[1] != "submit" && m[1] != "import" {
 					if o := harness.Swath(t, args...); may && (o.Code == 0 || !strings.Contains(o.Err, "confirm with --yes")) {
 						t.Errorf("%s changes the sweep of another person without a question: code %d, %s", m[1], o.Code, o.Err)

@@ -322,7 +322,7 @@ func TestOldDataIsRemoved(t *testing.T) {
 }
 
 // A submission resumes after the connection is cut, and after the coordinator restarts.
-func TestASubmissionGoesOn(t *testing.T) {
+func TestASubmissionResumes(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
 	p.Write("exp/faces/more.bin", harness.Random(t, 40<<20))

@@ -9,7 +9,7 @@ import (
 	"swath/test/harness"
 )
 
-func TestSeveralCurvesAreInDoubt(t *testing.T) {
+func TestSeveralCurvesAreAmbiguous(t *testing.T) {
 	t.Parallel()
 	const runs = `for top in 9 5; do for e in 1 2 3; do v=0.$((top - $1))$e; `
 	for name, c := range map[string]struct{ script, last string }{
@@ -36,7 +36,7 @@ func TestSeveralCurvesAreInDoubt(t *testing.T) {
 	}
 }
 
-func TestOneCurveIsNotInDoubt(t *testing.T) {
+func TestOneCurveIsNotAmbiguous(t *testing.T) {
 	t.Parallel()
 	for name, script := range map[string]string{
 		"same winner":          `echo acc=0.9$1; echo acc=0.$1`,

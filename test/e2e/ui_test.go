@@ -112,7 +112,7 @@ func TestPageOnATakenPort(t *testing.T) {
 }
 
 // Unlike submit, the dashboard uploads no copy of the script's directory, and warns about that before a sweep is submitted.
-func TestPageTellsOfTheFolder(t *testing.T) {
+func TestPageDescribesTheDirectory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "train.sh"), []byte("true\n"), 0o600); err != nil {

@@ -39,8 +39,8 @@ func TestStrict(t *testing.T) {
 	t.Parallel()
 	file := harness.Write(t, "sweep.yaml", "method: grid\nprogram: a.py\nparameters: {b: {values: [1, 2]}}\ntags: [x]\n")
 	harness.Swath(t, "plan", file).Want(t, 0).Stderr(t, `sweep.yaml:4:1: warning: unknown key "tags"`)
-	for _, verb := range []string{"plan", "run", "submit"} {
-		harness.Swath(t, verb, file, "--strict", "--home", t.TempDir()).Want(t, 2).Stderr(t, `sweep.yaml:4:1: error: unknown key "tags"`)
+	for _, command := range []string{"plan", "run", "submit"} {
+		harness.Swath(t, command, file, "--strict", "--home", t.TempDir()).Want(t, 2).Stderr(t, `sweep.yaml:4:1: error: unknown key "tags"`)
 	}
 }
 

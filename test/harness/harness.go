@@ -26,8 +26,8 @@ const AsProgram = "TEST_SWATH_PROGRAM"
 // LogLimit is the environment variable that lowers a worker's log limit, in bytes, so that a test need not print 64 MiB to exceed it.
 const LogLimit = "TEST_SWATH_LOG_LIMIT"
 
-// scratch is a temporary directory of this run. It contains the home of commands that specify none.
-var scratch string
+// scratchDir is a temporary directory of this run. It contains the home of commands that specify none.
+var scratchDir string
 
 // Main is the TestMain of a package of black-box tests. It lets the test binary act as three programs: the tests; swath itself, so
 // that processes can be started and killed; and the fake trainer, if a worker started it as a trial's command.
@@ -60,14 +60,14 @@ func Main(m *testing.M, address string, env ...string) {
 		}
 	}
 	var err error
-	if scratch, err = os.MkdirTemp("", "swath-test-"); err == nil {
-		err = os.Chmod(scratch, 0o755) // some tests act as other users
+	if scratchDir, err = os.MkdirTemp("", "swath-test-"); err == nil {
+		err = os.Chmod(scratchDir, 0o755) // some tests act as other users
 	}
 	if err != nil {
 		panic(err)
 	}
-	defer func() { _ = os.RemoveAll(scratch) }() // a leftover in the temporary directory is no failure
-	unused := filepath.Join(scratch, "swath-test-nobody-uses-this")
+	defer func() { _ = os.RemoveAll(scratchDir) }() // a leftover in the temporary directory is no failure
+	unused := filepath.Join(scratchDir, "swath-test-nobody-uses-this")
 	for _, setting := range append([]string{"SWATH_HOME=" + unused, "SWATH_DATA=" + unused}, env...) {
 		name, value, _ := strings.Cut(setting, "=")
 		if err := os.Setenv(name, value); err != nil {

@@ -55,16 +55,16 @@ func (o Outcome) Want(t *testing.T, code int) Outcome {
 // Stdout fails the test unless standard output contains all the texts.
 func (o Outcome) Stdout(t *testing.T, texts ...string) Outcome {
 	t.Helper()
-	return o.contains(t, "standard output", o.Out, texts)
+	return o.wantTexts(t, "standard output", o.Out, texts)
 }
 
 // Stderr fails the test unless standard error contains all the texts.
 func (o Outcome) Stderr(t *testing.T, texts ...string) Outcome {
 	t.Helper()
-	return o.contains(t, "standard error", o.Err, texts)
+	return o.wantTexts(t, "standard error", o.Err, texts)
 }
 
-func (o Outcome) contains(t *testing.T, stream, content string, texts []string) Outcome {
+func (o Outcome) wantTexts(t *testing.T, stream, content string, texts []string) Outcome {
 	t.Helper()
 	for _, text := range texts {
 		if !strings.Contains(content, text) && !strings.Contains(Unwrap(content), text) {
@@ -102,7 +102,7 @@ func (o Outcome) Transcript() string {
 // Scrub replaces what differs from run to run: the texts given, pairs of old and new, times
 // and the ids of sweeps.
 func Scrub(text string, pairs ...string) string {
-	text = strings.NewReplacer(append(pairs, scratch, "$TMPDIR", os.TempDir(), "$TMPDIR")...).Replace(text)
+	text = strings.NewReplacer(append(pairs, scratchDir, "$TMPDIR", os.TempDir(), "$TMPDIR")...).Replace(text)
 	for _, s := range []struct {
 		what *regexp.Regexp
 		with string

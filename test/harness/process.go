@@ -27,8 +27,8 @@ type Process struct {
 	mu       sync.Mutex
 	out, err bytes.Buffer
 
-	copied sync.WaitGroup
-	Ended  chan struct{}
+	outputCopiers sync.WaitGroup
+	Ended         chan struct{}
 }
 
 // Start starts swath as a process. It is killed at the end of the test, if it lives then.
@@ -42,13 +42,13 @@ func Launch(t *testing.T, cmd *exec.Cmd, args []string) *Process {
 	t.Helper()
 	p := &Process{t: t, Args: args, Cmd: cmd, Ended: make(chan struct{})}
 	p.Cmd.Env = append(os.Environ(), AsProgram+"=1")
-	p.pipe(p.Cmd.StdoutPipe, &p.out)
-	p.pipe(p.Cmd.StderrPipe, &p.err)
+	p.captureOutput(p.Cmd.StdoutPipe, &p.out)
+	p.captureOutput(p.Cmd.StderrPipe, &p.err)
 	if err := p.Cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
 	go func() {
-		p.copied.Wait()
+		p.outputCopiers.Wait()
 		_ = p.Cmd.Wait() // the exit code is in the state
 		close(p.Ended)
 	}()
@@ -59,12 +59,12 @@ func Launch(t *testing.T, cmd *exec.Cmd, args []string) *Process {
 	return p
 }
 
-func (p *Process) pipe(open func() (io.ReadCloser, error), into *bytes.Buffer) {
+func (p *Process) captureOutput(open func() (io.ReadCloser, error), into *bytes.Buffer) {
 	r, err := open()
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	p.copied.Go(func() {
+	p.outputCopiers.Go(func() {
 		lines := bufio.NewReader(r)
 		for {
 			line, err := lines.ReadString('\n')

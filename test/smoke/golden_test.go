@@ -16,8 +16,8 @@ import (
 	"swath/test/harness"
 )
 
-// verbs are the contract's, in the order of its table; what came later is beside them.
-var verbs = []string{
+// commandNames are the contract's, in the order of its table; what came later is beside them.
+var commandNames = []string{
 	"run", "plan", "coordinator", "worker", "submit", "ls", "status", "watch", "cancel", "rerun", "logs",
 	"results", "series", "data", "data ls", "data fetch", "version",
 	"importance", "compare", "plot", "schema",
@@ -28,12 +28,12 @@ var verbs = []string{
 func TestHelp(t *testing.T) {
 	t.Parallel()
 	examples := regexp.MustCompile(`(?s)Examples:\n(.*?)\n\n`)
-	for _, verb := range verbs {
-		args := append(strings.Fields(verb), "--help")
+	for _, command := range commandNames {
+		args := append(strings.Fields(command), "--help")
 		o := harness.Swath(t, args...).Want(t, 0)
 		m := examples.FindStringSubmatch(o.Out)
-		if m == nil || !strings.Contains(m[1], "swath "+verb) {
-			t.Errorf("the help of %s has no example of it:\n%s", verb, o.Out)
+		if m == nil || !strings.Contains(m[1], "swath "+command) {
+			t.Errorf("the help of %s has no example of it:\n%s", command, o.Out)
 			continue
 		}
 		if o.Err != "" {
@@ -42,17 +42,17 @@ func TestHelp(t *testing.T) {
 		flags := regexp.MustCompile(`--[a-z-]+`)
 		for _, flag := range flags.FindAllString(m[1], -1) {
 			if _, listed, _ := strings.Cut(o.Out, m[0]); !slices.Contains(strings.Fields(listed), flag) && !strings.Contains(m[1], "swath submit") {
-				t.Errorf("an example of %s has %s, which it does not have", verb, flag)
+				t.Errorf("an example of %s has %s, which it does not have", command, flag)
 			}
 		}
-		same := harness.Swath(t, append([]string{"help"}, strings.Fields(verb)...)...).Want(t, 0)
+		same := harness.Swath(t, append([]string{"help"}, strings.Fields(command)...)...).Want(t, 0)
 		if same.Out != o.Out {
-			t.Errorf("swath help %s and swath %s --help differ", verb, verb)
+			t.Errorf("swath help %s and swath %s --help differ", command, command)
 		}
 	}
 	root := harness.Swath(t, "help", "all").Want(t, 0)
-	for _, verb := range verbs {
-		if name := strings.Fields(verb)[0]; !strings.Contains(root.Out, "\n  "+name+" ") {
+	for _, command := range commandNames {
+		if name := strings.Fields(command)[0]; !strings.Contains(root.Out, "\n  "+name+" ") {
 			t.Errorf("the help lacks %s", name)
 		}
 	}

@@ -46,10 +46,10 @@ func TestCompletion(t *testing.T) {
 // Command names from other tools lead to the matching swath command.
 func TestOtherWords(t *testing.T) {
 	t.Parallel()
-	for word, verb := range map[string]string{
+	for word, command := range map[string]string{
 		"list": "ls", "kill": "cancel", "delete": "rm", "show": "status", "agent": "worker", "Tail": "logs",
 	} {
-		harness.Swath(t, word).Want(t, 2).Stderr(t, "`swath help "+verb+"`")
+		harness.Swath(t, word).Want(t, 2).Stderr(t, "`swath help "+command+"`")
 	}
 	harness.Swath(t, "stop").Want(t, 2).Stderr(t, "`swath cancel SWEEP`")
 	if a, b := harness.Swath(t, "--version").Want(t, 0).Out, harness.Swath(t, "version").Want(t, 0).Out; a != b {

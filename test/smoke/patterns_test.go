@@ -7,8 +7,8 @@ import (
 	"swath/test/harness"
 )
 
-// TestVerbsTakePatterns: a pattern stands for the sweeps that the command can change. Others are left as they are.
-func TestVerbsTakePatterns(t *testing.T) {
+// TestCommandsTakePatterns: a pattern stands for the sweeps that the command can change. Others are left as they are.
+func TestCommandsTakePatterns(t *testing.T) {
 	t.Parallel()
 	_, addr := harness.Coordinator(t, t.TempDir())
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }

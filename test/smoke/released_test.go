@@ -32,7 +32,7 @@ func TestReleasedHomeIsRead(t *testing.T) {
 
 // What was interrupted under the released program is finished by today's, from the
 // checkpoints; a sweep that rests is left alone until its own command is given.
-func TestReleasedHomeGoesOn(t *testing.T) {
+func TestReleasedHomeResumes(t *testing.T) {
 	t.Parallel()
 	harness.EachRelease(t, func(t *testing.T, _, home string) {
 		run := func(name string) []harness.Row {
@@ -229,7 +229,7 @@ func TestReleasedPrograms(t *testing.T) {
 		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) {
 			for i, o := range said[asked] {
 				command, answer := commands[i], wanted[i]
-				switch verb, _, _ := strings.Cut(command, " "); verb {
+				switch subcommand, _, _ := strings.Cut(command, " "); subcommand {
 				case "run", "watch", "rm", "bench", "workers":
 					// Other numbers, and as many events as there is time for: the keys count.
 					now := keys(harness.JSONValues(t, o.Out))

@@ -34,12 +34,12 @@ func run(skipsFile string, missing []string, passedFile string, verbose bool) er
 		if err != nil {
 			return err
 		}
-		if s.allowed, err = parseSkips(string(list), missing); err != nil {
+		if s.allowedSkips, err = parseSkips(string(list), missing); err != nil {
 			return fmt.Errorf("%s: %w", skipsFile, err)
 		}
 	}
-	err := s.read(os.Stdin)
-	return errors.Join(err, appendLines(passedFile, s.passed))
+	err := s.summarize(os.Stdin)
+	return errors.Join(err, appendLines(passedFile, s.passedTests))
 }
 
 // appendLines appends the lines to a file, in sorted order. It does nothing if the name is empty.

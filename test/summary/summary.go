@@ -21,27 +21,27 @@ type event struct {
 
 // summary follows one run of `go test`.
 type summary struct {
-	out     io.Writer
-	verbose bool
-	allowed []allowedSkip
+	out          io.Writer
+	verbose      bool
+	allowedSkips []allowedSkip
 
-	// held is the output of each package that still runs. Packages run concurrently, so each is printed when it ends.
-	held     map[string]*packageOutput
-	ended    []event  // the last event of each package
-	passed   []string // "package test"
-	tests    []event  // the last event of each top-level test
-	problems []error
+	// pendingOutput is the output of each package that still runs. Packages run concurrently, so each is printed when it ends.
+	pendingOutput  map[string]*packageOutput
+	packageResults []event  // the last event of each package
+	passedTests    []string // "package test"
+	testResults    []event  // the last event of each top-level test
+	problems       []error
 }
 
 // packageOutput is the output of a package that has not been printed yet.
 type packageOutput struct {
-	failures []string            // of the tests that failed
-	running  map[string][]string // by test; "" has the lines outside of tests
+	failures    []string            // of the tests that failed
+	linesByTest map[string][]string // by test; "" has the lines outside of tests
 }
 
-// read prints the summary of the events, and returns everything that makes the run fail.
-func (s *summary) read(events io.Reader) error {
-	s.held = map[string]*packageOutput{}
+// summarize prints the summary of the events, and returns everything that makes the run fail.
+func (s *summary) summarize(events io.Reader) error {
+	s.pendingOutput = map[string]*packageOutput{}
 	lines := bufio.NewScanner(events)
 	lines.Buffer(nil, 64<<20)
 	for lines.Scan() {
@@ -52,14 +52,14 @@ func (s *summary) read(events io.Reader) error {
 		}
 		s.handle(e)
 	}
-	for name := range s.held {
+	for name := range s.pendingOutput {
 		s.endPackage(event{Action: "fail", Package: name}) // go test was killed
 	}
-	if len(s.ended) == 0 {
+	if len(s.packageResults) == 0 {
 		s.problems = append(s.problems, errors.New("no package was tested"))
 	}
-	s.printSlowest("packages", s.ended)
-	s.printSlowest("tests", s.tests)
+	s.printSlowest("packages", s.packageResults)
+	s.printSlowest("tests", s.testResults)
 	return errors.Join(append(s.problems, lines.Err())...)
 }
 
@@ -68,10 +68,10 @@ func (s *summary) handle(e event) {
 		fmt.Fprint(s.out, e.Output)
 		return
 	}
-	p := s.held[e.Package]
+	p := s.pendingOutput[e.Package]
 	if p == nil {
-		p = &packageOutput{running: map[string][]string{}}
-		s.held[e.Package] = p
+		p = &packageOutput{linesByTest: map[string][]string{}}
+		s.pendingOutput[e.Package] = p
 	}
 	switch e.Action {
 	case "output":
@@ -79,7 +79,7 @@ func (s *summary) handle(e event) {
 			fmt.Fprint(s.out, e.Output)
 		}
 		if !progress.MatchString(e.Output) {
-			p.running[e.Test] = append(p.running[e.Test], e.Output)
+			p.linesByTest[e.Test] = append(p.linesByTest[e.Test], e.Output)
 		}
 	case "pass", "fail", "skip":
 		if e.Test == "" {
@@ -94,16 +94,16 @@ func (s *summary) handle(e event) {
 var progress = regexp.MustCompile(`^(=== (RUN|PAUSE|CONT|NAME) |PASS\n| *--- (PASS|SKIP): )`)
 
 func (s *summary) endTest(p *packageOutput, e event) {
-	lines := p.running[e.Test]
-	delete(p.running, e.Test)
+	lines := p.linesByTest[e.Test]
+	delete(p.linesByTest, e.Test)
 	if !strings.Contains(e.Test, "/") {
-		s.tests = append(s.tests, e)
+		s.testResults = append(s.testResults, e)
 	}
 	switch output := strings.Join(lines, ""); e.Action {
 	case "pass":
-		s.passed = append(s.passed, e.Package+" "+e.Test)
+		s.passedTests = append(s.passedTests, e.Package+" "+e.Test)
 	case "skip":
-		if !slices.ContainsFunc(s.allowed, func(a allowedSkip) bool { return a.matches(e.Test, output) }) {
+		if !slices.ContainsFunc(s.allowedSkips, func(a allowedSkip) bool { return a.matches(e.Test, output) }) {
 			s.problems = append(s.problems, fmt.Errorf("%s: %s was skipped, but is not in the list of allowed skips:\n%s",
 				e.Package, e.Test, strings.TrimRight(output, "\n")))
 		}
@@ -117,18 +117,18 @@ func (s *summary) endTest(p *packageOutput, e event) {
 }
 
 func (s *summary) endPackage(e event) {
-	p := s.held[e.Package]
-	delete(s.held, e.Package)
-	s.ended = append(s.ended, e)
-	own := p.running[""]
-	delete(p.running, "")
+	p := s.pendingOutput[e.Package]
+	delete(s.pendingOutput, e.Package)
+	s.packageResults = append(s.packageResults, e)
+	own := p.linesByTest[""]
+	delete(p.linesByTest, "")
 
 	lines := own[max(len(own)-1, 0):] // "ok", or "?" for a package without tests
 	if e.Action == "fail" {
 		s.problems = append(s.problems, fmt.Errorf("%s failed", e.Package))
 		lines = p.failures
-		for _, test := range slices.Sorted(maps.Keys(p.running)) { // a panic or a timeout ended these
-			lines = append(append(lines, "--- UNFINISHED: "+test+"\n"), p.running[test]...)
+		for _, test := range slices.Sorted(maps.Keys(p.linesByTest)) { // a panic or a timeout ended these
+			lines = append(append(lines, "--- UNFINISHED: "+test+"\n"), p.linesByTest[test]...)
 		}
 		lines = append(lines, own...)
 	}

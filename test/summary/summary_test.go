@@ -63,7 +63,7 @@ func TestSummary(t *testing.T) {
 				t.Fatal(err)
 			}
 			var out strings.Builder
-			err = (&summary{out: &out, allowed: allowed}).read(events(t, c.events...))
+			err = (&summary{out: &out, allowedSkips: allowed}).summarize(events(t, c.events...))
 			if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 				t.Errorf("error %v, want %q", err, c.err)
 			}
@@ -77,11 +77,11 @@ func TestSummary(t *testing.T) {
 func TestVerboseOutputAndPassedTests(t *testing.T) {
 	var out strings.Builder
 	s := summary{out: &out, verbose: true}
-	if err := s.read(events(t, "output a TestA seed 7", "pass a TestA/sub", "pass a TestA", "output a - ok a", "pass a -")); err != nil {
+	if err := s.summarize(events(t, "output a TestA seed 7", "pass a TestA/sub", "pass a TestA", "output a - ok a", "pass a -")); err != nil {
 		t.Fatal(err)
 	}
-	if out.String() != "seed 7\nok a\n" || !slices.Equal(s.passed, []string{"a TestA/sub", "a TestA"}) {
-		t.Errorf("printed %q, passed %q", &out, s.passed)
+	if out.String() != "seed 7\nok a\n" || !slices.Equal(s.passedTests, []string{"a TestA/sub", "a TestA"}) {
+		t.Errorf("printed %q, passed %q", &out, s.passedTests)
 	}
 }
 

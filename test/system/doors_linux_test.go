@@ -50,7 +50,7 @@ func accounts(t *testing.T) (anna, ben account) {
 	}
 	open(filepath.Dir(machine))
 	open(program)
-	person := func(name string, id int) account {
+	newAccount := func(name string, id int) account {
 		dir := filepath.Join(machine, name)
 		if err := os.Mkdir(dir, 0o700); err != nil {
 			t.Fatal(err)
@@ -61,7 +61,7 @@ func accounts(t *testing.T) (anna, ben account) {
 		open(dir)
 		return account{t, id, dir, program}
 	}
-	return person("anna", 54321), person("ben", 54322)
+	return newAccount("anna", 54321), newAccount("ben", 54322)
 }
 
 // start starts swath in the account's directory.

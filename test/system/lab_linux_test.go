@@ -55,8 +55,8 @@ func TestLab(t *testing.T) {
 		laptop[name] = t.TempDir()
 		harness.Swath(t, "login", harness.Token(t, lab, addr, "--role", "user", "--name", name, "--uses", "1"), "--home", laptop[name]).Want(t, 0)
 	}
-	as := func(person string, args ...string) harness.Outcome {
-		return b.swath(append(args, "--home", laptop[person])...)
+	as := func(user string, args ...string) harness.Outcome {
+		return b.swath(append(args, "--home", laptop[user])...)
 	}
 	sweep := func(name string, trials int) string { // whose trials take until the file free is there
 		script := fmt.Sprintf(`echo "$SWATH_TRIAL $SWATH_ATTEMPT" >> '%s'; until [ -e '%s' ]; do sleep 0.1; done; echo loss=1`, began, free)
@@ -85,11 +85,11 @@ kill $coordinator; wait; exit $code`
 		Want(t, 3).Stderr(t, "the one at "+defaultAddress+" belongs to the user with ID 54321")
 
 	// Dan and Eve start workers on the same machines, each for a coordinator of their own. Dan stops his.
-	for _, person := range []string{"dan", "eve"} {
+	for _, user := range []string{"dan", "eve"} {
 		own := t.TempDir()
 		t.Cleanup(func() { b.swath("down", "--home", own) })
 		b.swath("up", "box", "crate", "--slots", "1", "--gpus", "none", "--home", own).Want(t, 0).Stdout(t, "box: worker ", "crate: worker ")
-		laptop[person+"'s own"] = own
+		laptop[user+"'s own"] = own
 	}
 	as("dan's own", "down").Want(t, 0).Stdout(t, "box: stopped", "crate: stopped")
 	as("eve's own", "submit", sweep("own", 4)).Want(t, 0)
@@ -125,8 +125,8 @@ kill $coordinator; wait; exit $code`
 	})
 
 	as("eve's own", "watch", "own").Want(t, 0).Stdout(t, "4 trials: 4 finished")
-	for person, name := range map[string]string{"anna": "lr", "ben": "lr-ben"} {
-		as(person, "watch", name).Want(t, 0).Stdout(t, "24 trials: 24 finished")
+	for user, name := range map[string]string{"anna": "lr", "ben": "lr-ben"} {
+		as(user, "watch", name).Want(t, 0).Stdout(t, "24 trials: 24 finished")
 	}
 	for _, machine := range []string{"box", "crate"} {
 		if status := b.swath("up", "--status", "--home", lab).Want(t, 0).Out; !strings.Contains(status, machine) || strings.Contains(status, "away") {
@@ -141,7 +141,7 @@ kill $coordinator; wait; exit $code`
 	_ = lent.Cmd.Process.Signal(syscall.SIGCONT) // so that it can end
 	if n != nil {
 		lent.Stop()
-		h := &hour{boxes: b, n: n, home: lab, port: addr[strings.LastIndex(addr, ":")+1:], c: c, people: laptop}
+		h := &hour{boxes: b, n: n, home: lab, port: addr[strings.LastIndex(addr, ":")+1:], c: c, users: laptop}
 		for _, home := range []string{"dan's own", "eve's own"} {
 			b.swath("down", "--home", laptop[home])
 			delete(laptop, home)

@@ -57,14 +57,14 @@ var cables = map[string]string{"box": "a", "crate": "b"}
 // machine events. Each of them tracks the expected outcome.
 type hour struct {
 	*boxes
-	n      *network
-	home   string // of the coordinator
-	port   string
-	c      *harness.Process
-	people map[string]string // their homes
-	own    map[string]string // the homes for workers of their own
-	dir    string
-	nas    string // for backups
+	n     *network
+	home  string // of the coordinator
+	port  string
+	c     *harness.Process
+	users map[string]string // their homes
+	own   map[string]string // the homes for workers of their own
+	dir   string
+	nas   string // for backups
 
 	ended atomic.Pointer[time.Time] // when the random events and actions ended; nil until then
 
@@ -114,18 +114,18 @@ func (h *hour) say(who string, o harness.Outcome) {
 }
 
 // as runs a command line as a user.
-func (h *hour) as(person string, args ...string) harness.Outcome {
-	o := h.swath(append(args, "--home", h.people[person])...)
+func (h *hour) as(user string, args ...string) harness.Outcome {
+	o := h.swath(append(args, "--home", h.users[user])...)
 	o.Args = args
-	h.say(person, o)
+	h.say(user, o)
 	return o
 }
 
 // did notes an act that the log must have.
-func (h *hour) did(person, act, sweep string) {
+func (h *hour) did(user, act, sweep string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.acts[person+" "+strings.Replace(act, "resume", "rerun", 1)+" "+sweep]++
+	h.acts[user+" "+strings.Replace(act, "resume", "rerun", 1)+" "+sweep]++
 }
 
 // pick takes a sweep that is still there and that nobody else handles.
@@ -147,9 +147,9 @@ func (h *hour) pick(r *rand.Rand, ok func(*labSweep) bool) *labSweep {
 }
 
 // submit submits a sweep. The user may already have one with that name.
-func (h *hour) submit(r *rand.Rand, person string) {
+func (h *hour) submit(r *rand.Rand, user string) {
 	base := []string{"lr", "width", "final", "test"}[r.IntN(4)]
-	s := &labSweep{owner: person, trials: 2 + r.IntN(10), fails: r.IntN(4) == 0}
+	s := &labSweep{owner: user, trials: 2 + r.IntN(10), fails: r.IntN(4) == 0}
 	if r.IntN(6) == 0 {
 		s.trials *= 4
 	}
@@ -158,35 +158,35 @@ func (h *hour) submit(r *rand.Rand, person string) {
 		more += "resources: {machines: 2}\n"
 	}
 	args := []string{"submit", h.file(base, s.trials, more)}
-	o := h.as(person, args...)
+	o := h.as(user, args...)
 	if o.Code == 2 && strings.Contains(o.Err, "choose another name") {
 		base += fmt.Sprint(r.IntN(1_000_000))
-		o = h.as(person, append(args, "--name", base)...)
+		o = h.as(user, append(args, "--name", base)...)
 	}
 	s.name = strings.TrimSpace(o.Out)
-	if o.Code != 0 || s.name != base && s.name != base+"-"+person {
-		h.t.Errorf("%s submitted %s and got %d, %q: %s", person, base, o.Code, s.name, o.Err)
+	if o.Code != 0 || s.name != base && s.name != base+"-"+user {
+		h.t.Errorf("%s submitted %s and got %d, %q: %s", user, base, o.Code, s.name, o.Err)
 		return
 	}
 	h.mu.Lock()
 	h.sweeps = append(h.sweeps, s)
 	h.mu.Unlock()
-	h.did(person, "submit", s.name)
+	h.did(user, "submit", s.name)
 }
 
-func (h *hour) submitBad(r *rand.Rand, person string) {
+func (h *hour) submitBad(r *rand.Rand, user string) {
 	more := []string{"  x:\n", "method: gird\n", "resources: {gpus: -1}\n", "  y: {min: 3, max: 1}\n", "  - what\n", "timeout: soon\n"}[r.IntN(6)]
-	if o := h.as(person, "submit", h.file("bad", 3, more)); o.Code != 2 {
-		h.t.Errorf("%s submitted a bad file (%q) and got %d: %s", person, more, o.Code, o.Err)
+	if o := h.as(user, "submit", h.file("bad", 3, more)); o.Code != 2 {
+		h.t.Errorf("%s submitted a bad file (%q) and got %d: %s", user, more, o.Code, o.Err)
 	}
 }
 
 // change is what a user does to a sweep.
-func (h *hour) change(r *rand.Rand, person string, s *labSweep) {
-	verb := []string{"cancel", "edit", "edit", "rerun", "rerun", "rm", "rm", "rm", "tag", "tag", "pause", "resume"}[r.IntN(12)]
-	args := []string{verb, s.name}
+func (h *hour) change(r *rand.Rand, user string, s *labSweep) {
+	command := []string{"cancel", "edit", "edit", "rerun", "rerun", "rm", "rm", "rm", "tag", "tag", "pause", "resume"}[r.IntN(12)]
+	args := []string{command, s.name}
 	grown := s.trials + r.IntN(3)
-	switch verb {
+	switch command {
 	case "edit":
 		args = append(args, h.file(s.name, grown, fmt.Sprintf("  fails: {value: %d}\n", map[bool]int{true: 2}[s.fails])))
 	case "rerun":
@@ -194,28 +194,28 @@ func (h *hour) change(r *rand.Rand, person string, s *labSweep) {
 	case "tag":
 		args = append(args, "--where", "x == 1", "keep")
 	}
-	yes := r.IntN(20) == 0 || s.owner == person && r.IntN(4) > 0
+	yes := r.IntN(20) == 0 || s.owner == user && r.IntN(4) > 0
 	if yes {
 		args = append(args, "--yes")
 	}
-	o := h.as(person, args...)
+	o := h.as(user, args...)
 	switch {
 	case o.Code == 0 && strings.Contains(o.Out, "nothing to change"):
 		return
-	case o.Code == 0 && s.owner != person && !yes:
-		h.t.Errorf("%s changed the sweep %s of %s without --yes: %v", person, s.name, s.owner, args)
+	case o.Code == 0 && s.owner != user && !yes:
+		h.t.Errorf("%s changed the sweep %s of %s without --yes: %v", user, s.name, s.owner, args)
 	case o.Code == 0:
-		h.did(person, verb, s.name)
+		h.did(user, command, s.name)
 	case o.Code == 2:
 		h.mu.Lock()
-		h.said[verb+": "+strings.ReplaceAll(strings.ReplaceAll(o.Err, s.name, "SWEEP"), s.owner, "OWNER")] = person + " " + strings.Join(args, " ")
+		h.said[command+": "+strings.ReplaceAll(strings.ReplaceAll(o.Err, s.name, "SWEEP"), s.owner, "OWNER")] = user + " " + strings.Join(args, " ")
 		h.mu.Unlock()
 		return
 	default:
-		h.t.Errorf("%s did %v and got %d: %s", person, args, o.Code, o.Err)
+		h.t.Errorf("%s did %v and got %d: %s", user, args, o.Code, o.Err)
 		return
 	}
-	switch verb {
+	switch command {
 	case "cancel":
 		s.cancelled, s.paused = true, false
 	case "edit":
@@ -230,7 +230,7 @@ func (h *hour) change(r *rand.Rand, person string, s *labSweep) {
 }
 
 // look is a question. It must have an answer.
-func (h *hour) look(r *rand.Rand, person string) {
+func (h *hour) look(r *rand.Rand, user string) {
 	s := h.pick(r, func(*labSweep) bool { return true })
 	if s == nil {
 		return
@@ -241,22 +241,22 @@ func (h *hour) look(r *rand.Rand, person string) {
 		{"logs", s.name + "/0"}, {"explain", s.name + "/0"}, {"usage"}, {"workers"}, {"log"}, {"log", s.name}, {"watch", s.name},
 	}[r.IntN(11)]
 	if args[0] == "watch" {
-		w := harness.Start(h.t, append(args, "--home", h.people[person])...)
+		w := harness.Start(h.t, append(args, "--home", h.users[user])...)
 		time.Sleep(time.Duration(r.IntN(5)) * time.Second)
-		h.say(person, w.Stop())
+		h.say(user, w.Stop())
 		return
 	}
-	if o := h.as(person, args...); o.Code != 0 && !(args[0] == "logs" && o.Code == 2) {
-		h.t.Errorf("%s asked %v and got %d: %s", person, args, o.Code, o.Err)
+	if o := h.as(user, args...); o.Code != 0 && !(args[0] == "logs" && o.Code == 2) {
+		h.t.Errorf("%s asked %v and got %d: %s", user, args, o.Code, o.Err)
 	}
 }
 
 // lend starts, replaces, kills or stops a user's own workers on the shared machines.
-func (h *hour) lend(r *rand.Rand, person string) {
+func (h *hour) lend(r *rand.Rand, user string) {
 	h.power.RLock()
 	defer h.power.RUnlock()
-	home := h.own[person]
-	h.forget(func(what string) bool { return strings.HasPrefix(what, person+"'s ") })
+	home := h.own[user]
+	h.forget(func(what string) bool { return strings.HasPrefix(what, user+"'s ") })
 	var o harness.Outcome
 	switch r.IntN(5) {
 	case 0, 1:
@@ -271,11 +271,11 @@ func (h *hour) lend(r *rand.Rand, person string) {
 			testutil.Until(h.t, "the worker's end", func() bool { return !living(pid) })
 		}
 	}
-	h.say(person, o)
+	h.say(user, o)
 	if o.Code != 0 {
-		h.t.Errorf("%s did %v with workers of their own and got %d: %s%s", person, o.Args, o.Code, o.Out, o.Err)
+		h.t.Errorf("%s did %v with workers of their own and got %d: %s%s", user, o.Args, o.Code, o.Out, o.Err)
 	}
-	h.keep(person+"'s worker", h.workers(home)...)
+	h.keep(user+"'s worker", h.workers(home)...)
 }
 
 // workers are the living workers that up has started from a home, on any machine.
@@ -314,7 +314,7 @@ func (h *hour) forget(which func(what string) bool) {
 }
 
 // live simulates one user's activity in the lab.
-func (h *hour) live(person string, r *rand.Rand) {
+func (h *hour) live(user string, r *rand.Rand) {
 	for range *labEvents * actionsPerEvent {
 		time.Sleep(time.Duration(r.IntN(10_000)) * time.Millisecond)
 		h.calm.RLock()
@@ -323,7 +323,7 @@ func (h *hour) live(person string, r *rand.Rand) {
 			waiting := 0
 			h.mu.Lock()
 			for _, s := range h.sweeps {
-				if s.owner == person && s.TryLock() {
+				if s.owner == user && s.TryLock() {
 					if !s.removed {
 						waiting++
 					}
@@ -333,23 +333,23 @@ func (h *hour) live(person string, r *rand.Rand) {
 			h.mu.Unlock()
 			switch p := r.IntN(100); {
 			case p < 30 && waiting < 8:
-				h.submit(r, person)
+				h.submit(r, user)
 			case p < 33:
-				h.submitBad(r, person)
+				h.submitBad(r, user)
 			case p < 38:
-				h.lend(r, person)
+				h.lend(r, user)
 			case p < 60:
-				if s := h.pick(r, func(s *labSweep) bool { return s.owner == person }); s != nil {
-					h.change(r, person, s)
+				if s := h.pick(r, func(s *labSweep) bool { return s.owner == user }); s != nil {
+					h.change(r, user, s)
 					s.Unlock()
 				}
 			case p < 70:
-				if s := h.pick(r, func(s *labSweep) bool { return s.owner != person }); s != nil {
-					h.change(r, person, s)
+				if s := h.pick(r, func(s *labSweep) bool { return s.owner != user }); s != nil {
+					h.change(r, user, s)
 					s.Unlock()
 				}
 			default:
-				h.look(r, person)
+				h.look(r, user)
 			}
 		}()
 	}
@@ -459,7 +459,7 @@ func (h *hour) lose() {
 func (h *hour) move(args ...string) {
 	h.port = fmt.Sprint(freePort(h.t))
 	h.serve(args...)
-	for _, home := range h.people {
+	for _, home := range h.users {
 		harness.Swath(h.t, "login", "127.0.0.1:"+h.port, "--home", home).Want(h.t, 0)
 	}
 	h.swath("up", "--home", h.home).Want(h.t, 0)
@@ -551,8 +551,8 @@ func (h *hour) unfair(stop chan struct{}) {
 				waits[l.By] += l.Total - l.Finished - l.Failed - l.Cancelled - l.Running
 			}
 		}
-		for poor := range h.people {
-			for rich := range h.people {
+		for poor := range h.users {
+			for rich := range h.users {
 				pair := [2]string{poor, rich}
 				// All machines are back a while after the last one failed. Then also trials on two of them get their turn.
 				ended := h.ended.Load()
@@ -582,10 +582,10 @@ func (h *hour) play() {
 		harness.Swath(h.t, "rm", l.Name, "--yes", "--home", h.home).Want(h.t, 0)
 		h.acts["root rm "+l.Name]++
 	}
-	var people sync.WaitGroup
-	for i, person := range slices.Sorted(maps.Keys(h.people)) {
-		h.own[person] = h.t.TempDir()
-		people.Go(func() { h.live(person, rand.New(rand.NewPCG(*labSeed, uint64(i)))) })
+	var users sync.WaitGroup
+	for i, user := range slices.Sorted(maps.Keys(h.users)) {
+		h.own[user] = h.t.TempDir()
+		users.Go(func() { h.live(user, rand.New(rand.NewPCG(*labSeed, uint64(i)))) })
 	}
 	defer func() { // while ssh reaches the machines
 		for _, home := range append(slices.Collect(maps.Values(h.own)), h.home) {
@@ -601,7 +601,7 @@ func (h *hour) play() {
 		h.happen(r)
 		h.check()
 	}
-	people.Wait()
+	users.Wait()
 	h.ended.Store(new(time.Now()))
 	h.t.Log("=== all go home, and wait for their trials")
 	for _, s := range h.sweeps {

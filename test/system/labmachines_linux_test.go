@@ -14,7 +14,7 @@ import (
 
 // labMachines adds machines to a lab that has others: one with GPUs, one whose driver fails, and one whose worker is a service, which may
 // read users' directories and not write there.
-func labMachines(t *testing.T, lab, addr string, as func(person string, args ...string) harness.Outcome) {
+func labMachines(t *testing.T, lab, addr string, as func(user string, args ...string) harness.Outcome) {
 	t.Helper()
 	machine := func(name, driver string) *harness.Process {
 		bin := t.TempDir()

@@ -74,8 +74,8 @@ func newBoxesAt(t *testing.T, at map[string]place) *boxes {
 		}
 	}
 	b := &boxes{t: t, home: filepath.Join(dir, "home"), path: filepath.Join(dir, "bin") + ":" + os.Getenv("PATH")}
-	for _, folder := range []string{b.home, filepath.Join(dir, "bin")} {
-		if err := os.Mkdir(folder, 0o700); err != nil {
+	for _, dir := range []string{b.home, filepath.Join(dir, "bin")} {
+		if err := os.Mkdir(dir, 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}

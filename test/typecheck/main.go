@@ -104,10 +104,10 @@ func (p listedPackage) parse() (files []*ast.File, err error) {
 
 // importer resolves the imports of one package.
 type importer struct {
-	checked  map[string]*types.Package
+	packages map[string]*types.Package
 	variants map[string]string // vendored packages, and those that are compiled again for a test
 }
 
 func (i importer) Import(path string) (*types.Package, error) {
-	return i.checked[cmp.Or(i.variants[path], path)], nil
+	return i.packages[cmp.Or(i.variants[path], path)], nil
 }

@@ -1,0 +1,34 @@
+package search
+
+import (
+	"math"
+	"math/rand/v2"
+
+	"swath/sweeps/search"
+)
+
+// Crossing returns a problem whose learning curves cross: a higher learning rate learns sooner, and ends lower. Its loss is
+// 1 minus an accuracy that is at most about 0.93, and a full training has 27 epochs.
+func Crossing() *Problem {
+	return &Problem{
+		Name: "crossing",
+		Space: search.Space{
+			logRange("lr", 1e-5, 1), logRange("weight_decay", 1e-6, 0.1), choice("batch_size", 5), linearRange("dropout", 0, 0.6), choice("optimizer", 3),
+		},
+		Curve: func(p search.Point) []float64 {
+			r := rand.New(rand.NewPCG(math.Float64bits(p[0]+p[2]), math.Float64bits(p[1]+p[3]+p[4])))
+			off := math.Log10(p[0]) - costOfChoice(p[4], -2.7, -1.3, -3.4)
+			top := 0.93 - 0.05*square(off) - 0.3*square(p[3]-0.2) - 0.004*square(math.Log10(p[1])+3) - costOfChoice(p[4], 0, 0.015, 0.005) + 0.003*r.NormFloat64()
+			speed := 0.25 * math.Pow(10, 0.3*off)
+			curve := make([]float64, 27)
+			for i := range curve {
+				accuracy := max(0.1, 0.1+(top-0.1)*(1-math.Exp(-speed*float64(i+1)))+0.004*r.NormFloat64())
+				if off > 1.8 && i >= 2 { // it diverges
+					accuracy = 0.1
+				}
+				curve[i] = 1 - accuracy
+			}
+			return curve
+		},
+	}
+}

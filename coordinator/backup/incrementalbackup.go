@@ -1,0 +1,235 @@
+package backup
+
+import (
+	"archive/tar"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"swath/internal/fileio"
+	"swath/sweeps"
+)
+
+const (
+	manifestSuffix     = ".backup"
+	manifestNameLayout = "2006-01-02T15-04-05Z" + manifestSuffix
+	manifestHeader     = "swath backup 1\n"
+	// minLargeFileSize is the size from which on a file has chunks of its own.
+	minLargeFileSize = 4 << 20
+	// keepLast and keepDays say how many backups are kept: the last ones, and the last one of each of the last days.
+	keepLast, keepDays = 6, 7
+)
+
+// largeFile is a file with chunks of its own.
+type largeFile struct {
+	size, modTime int64
+	digests       []string
+}
+
+// manifest is the list of chunks of a backup.
+type manifest struct {
+	digests    []string
+	largeFiles map[string]largeFile // by name
+}
+
+// Written says what a backup cost.
+type Written struct{ Stored, Size int64 }
+
+// WriteTo adds a backup to a directory. The error is a ReplacedError if the directory has the backups of a coordinator that replaced this
+// one.
+func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written, err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("%w: back up into %s: %w", sweeps.ErrStorage, dir, err)
+		}
+	}()
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return w, err
+	}
+	lock, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return w, err
+	}
+	defer fileio.Unlock(lock)
+	if err := fileio.TryLock(lock); errors.Is(err, fileio.ErrLocked) { // some file systems have no locks
+		return w, fmt.Errorf("another coordinator writes its backups there (%w)\nhint: choose another directory", err)
+	}
+	if err := by.Claim(dir); err != nil {
+		return w, err
+	}
+	names, err := manifestNames(dir)
+	if err != nil {
+		return w, err
+	}
+	before := manifest{}
+	if len(names) > 0 {
+		before, _ = readManifest(filepath.Join(dir, names[len(names)-1])) // without it, all files are read
+	}
+	c := &chunker{dir: filepath.Join(dir, "chunks")}
+	out := tar.NewWriter(c)
+	builder := &manifestBuilder{chunker: c, text: bytes.NewBufferString(manifestHeader)}
+	err = snapshot(func(name string, f *os.File) error {
+		h, modified, err := writeTarHeader(out, name, f)
+		if err != nil || h.Size < minLargeFileSize {
+			if err == nil {
+				_, err = io.CopyN(out, f, h.Size)
+			}
+			w.Size += h.Size
+			return err
+		}
+		w.Size += h.Size
+		return builder.addLargeFile(out, h, modified, f, before.largeFiles[h.Name])
+	})
+	if err == nil {
+		err = errors.Join(out.Close(), c.flushChunk())
+	}
+	if err != nil {
+		return w, err
+	}
+	builder.listNewChunks()
+	w.Stored = c.storedBytes
+	name := now.UTC().Format(manifestNameLayout)
+	if err := fileio.ReplaceSecretly(filepath.Join(dir, name), builder.text.Bytes()); err != nil {
+		return w, err
+	}
+	return w, pruneOldBackups(dir, append(names, name), now)
+}
+
+// manifestBuilder lists the chunks of a backup while they are written.
+type manifestBuilder struct {
+	chunker      *chunker
+	text         *bytes.Buffer
+	listedChunks int
+}
+
+func (b *manifestBuilder) listNewChunks() {
+	for ; b.listedChunks < len(b.chunker.digests); b.listedChunks++ {
+		b.text.WriteString(b.chunker.digests[b.listedChunks] + "\n")
+	}
+}
+
+// addLargeFile writes a file's content in chunks of its own. If the file is unchanged since the previous backup, its chunks are
+// reused, and it is not read.
+func (b *manifestBuilder) addLargeFile(out *tar.Writer, h *tar.Header, modTime int64, content io.Reader, previous largeFile) (err error) {
+	c := b.chunker
+	if err := c.flushChunk(); err != nil {
+		return err
+	}
+	b.listNewChunks()
+	isUnchanged := previous.size == h.Size && previous.modTime == modTime
+	if isUnchanged {
+		c.digests = append(c.digests, previous.digests...)
+		c.discardsWrites, content = true, placeholderReader{} // the tar writer still has to count the bytes
+	}
+	if _, err := io.CopyN(out, content, h.Size); err != nil {
+		return err
+	}
+	c.discardsWrites = false
+	if !isUnchanged {
+		err = c.flushChunk()
+	}
+	fmt.Fprintf(b.text, "file %d %d %d %s\n", len(c.digests)-b.listedChunks, h.Size, modTime, strconv.Quote(h.Name))
+	b.listNewChunks()
+	return err
+}
+
+// placeholderReader stands for content that is not read.
+type placeholderReader struct{}
+
+func (placeholderReader) Read(p []byte) (int, error) { return len(p), nil }
+
+// manifestNames returns the names of the lists in a directory, the earliest first.
+func manifestNames(dir string) (names []string, err error) {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if _, err := time.Parse(manifestNameLayout, e.Name()); err == nil {
+			names = append(names, e.Name())
+		}
+	}
+	return names, err
+}
+
+// readManifest reads the list of a backup.
+func readManifest(path string) (l manifest, err error) {
+	b, err := os.ReadFile(path)
+	if err != nil {
+		return l, err
+	}
+	text, ok := strings.CutPrefix(string(b), manifestHeader)
+	if !ok {
+		return l, fmt.Errorf("%s is not a backup, or was written by a newer version", path)
+	}
+	l.largeFiles = map[string]largeFile{}
+	var current largeFile
+	name, chunksLeft := "", 0
+	for line := range strings.Lines(text) {
+		line = strings.TrimSuffix(line, "\n")
+		if strings.HasPrefix(line, "file ") {
+			current = largeFile{}
+			if _, err := fmt.Sscanf(line, "file %d %d %d %q", &chunksLeft, &current.size, &current.modTime, &name); err != nil {
+				return l, fmt.Errorf("%s is damaged: %w", path, err)
+			}
+			continue
+		}
+		if len(line) != 64 {
+			return l, fmt.Errorf("%s is damaged", path)
+		}
+		l.digests = append(l.digests, line)
+		if chunksLeft > 0 {
+			current.digests = append(current.digests, line)
+			chunksLeft--
+			if chunksLeft == 0 {
+				l.largeFiles[name] = current
+			}
+		}
+	}
+	return l, nil
+}
+
+// pruneOldBackups removes old backups, and the chunks that no other backup has.
+func pruneOldBackups(dir string, names []string, now time.Time) error {
+	names = slices.Compact(names)
+	var kept, old []string
+	for i, name := range names {
+		at, _ := time.Parse(manifestNameLayout, name) // as it was listed
+		lastOfDay := i+1 == len(names) || names[i+1][:len(time.DateOnly)] != name[:len(time.DateOnly)]
+		isRecentDaily := lastOfDay && now.Sub(at) < keepDays*24*time.Hour
+		if i >= len(names)-keepLast || isRecentDaily {
+			kept = append(kept, name)
+		} else {
+			old = append(old, name)
+		}
+	}
+	if len(old) == 0 {
+		return nil
+	}
+	needed := map[string]bool{}
+	for _, name := range kept {
+		l, err := readManifest(filepath.Join(dir, name))
+		if err != nil {
+			return err // rather keep too much
+		}
+		for _, digest := range l.digests {
+			needed[digest] = true
+		}
+	}
+	for _, name := range old {
+		if err := os.Remove(filepath.Join(dir, name)); err != nil {
+			return err
+		}
+	}
+	return filepath.WalkDir(filepath.Join(dir, "chunks"), func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || needed[d.Name()] {
+			return err
+		}
+		return os.Remove(path)
+	})
+}

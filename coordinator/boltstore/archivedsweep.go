@@ -1,0 +1,380 @@
+package boltstore
+
+import (
+	"archive/tar"
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"go.etcd.io/bbolt"
+
+	"swath/internal/sharedstore"
+	"swath/sweeps"
+)
+
+// archivedSweep is the files.Saved in an archive that Snapshot filled. Its databases are read from copies in the home.
+type archivedSweep struct {
+	home           *Stores
+	archive        io.ReadSeekCloser
+	files          map[string]archiveEntry
+	state, metrics *boltFile
+	sweep          *sweeps.Sweep
+}
+
+// archiveEntry says where a file is in an archive: where its header begins.
+type archiveEntry struct {
+	offset, size int64
+	modTime      time.Time
+}
+
+// restoreTempDir is the directory of a home for the databases of a backup from which a sweep comes back.
+const restoreTempDir = "restoring"
+
+// Saved finds a removed sweep in a backup. The error wraps sweeps.ErrNotFound if the backup lacks the sweep, and sweeps.ErrExists if the home
+// still has it. Only one sweep at a time may come back. The archive is closed with the result, or after an error.
+func (s *Stores) Saved(archive io.ReadSeekCloser, nameOrID string) (_ *archivedSweep, err error) {
+	v := &archivedSweep{home: s, archive: archive, files: map[string]archiveEntry{}}
+	defer func() {
+		if err != nil {
+			v.Close()
+		}
+	}()
+	if err := v.indexArchive(); err != nil {
+		return nil, err
+	}
+	if v.state, err = v.openDatabase(stateLayout); err != nil {
+		return nil, rewordAsBackupDamage(err)
+	}
+	if v.sweep, err = (&stateStore{f: v.state}).Sweep(nameOrID); err != nil {
+		return nil, rewordAsBackupDamage(err)
+	}
+	if now, err := s.State.Sweep(string(v.sweep.ID)); err == nil {
+		return nil, fmt.Errorf("%w: sweep %q was not removed", sweeps.ErrExists, now.Name)
+	}
+	return v, nil
+}
+
+// indexArchive finds the files of the archive, without reading them.
+func (v *archivedSweep) indexArchive() error {
+	for at := int64(0); ; {
+		_, err := v.archive.Seek(at, io.SeekStart)
+		if err != nil {
+			return fmt.Errorf("%w: %w", sweeps.ErrInvalid, err)
+		}
+		h, err := tar.NewReader(v.archive).Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return fmt.Errorf("%w: the backup is damaged: %w", sweeps.ErrInvalid, err)
+		}
+		if h.Typeflag == tar.TypeReg && filepath.IsLocal(filepath.FromSlash(h.Name)) {
+			v.files[h.Name] = archiveEntry{at, h.Size, h.ModTime}
+		}
+		if at, err = v.archive.Seek(0, io.SeekCurrent); err != nil {
+			return err
+		}
+		const block = 512
+		at += (h.Size + block - 1) / block * block
+	}
+	if _, has := v.files[stateLayout.name]; !has {
+		return fmt.Errorf("%w: state.db is missing, so this is not a backup, or it is truncated", sweeps.ErrInvalid)
+	}
+	return nil
+}
+
+// readFile returns the content of a file of the archive. It is valid until the next call.
+func (v *archivedSweep) readFile(name string) (io.Reader, error) {
+	if _, err := v.archive.Seek(v.files[name].offset, io.SeekStart); err != nil {
+		return nil, err
+	}
+	file := tar.NewReader(v.archive)
+	_, err := file.Next()
+	return file, err
+}
+
+// extract writes a file of the archive to a path.
+func (v *archivedSweep) extract(name, path string) error {
+	file, err := v.readFile(name)
+	if err != nil {
+		return err
+	}
+	return restoreFile(path, 0o644, file, nil)
+}
+
+// openDatabase opens a copy of a database of the archive. An older one is upgraded.
+func (v *archivedSweep) openDatabase(l layout) (*boltFile, error) {
+	dir := filepath.Join(filepath.Dir(v.home.files[0].path), restoreTempDir)
+	if err := v.extract(l.name, filepath.Join(dir, l.name)); err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.RemoveAll(dir) }() // most systems keep the content of an open file; Close removes the rest
+	return openFile(dir, l, Options{NoSync: true, LockTimeout: defaultLockTimeout})
+}
+
+// Sweep implements files.Saved.
+func (v *archivedSweep) Sweep() *sweeps.Sweep { return v.sweep }
+
+// At implements files.Saved.
+func (v *archivedSweep) At() time.Time { return v.files[stateLayout.name].modTime }
+
+// Close implements files.Saved.
+func (v *archivedSweep) Close() {
+	for _, f := range []*boltFile{v.state, v.metrics} {
+		if f != nil {
+			_ = f.close() // it was only read
+		}
+	}
+	_ = v.archive.Close()
+	_ = os.RemoveAll(filepath.Join(filepath.Dir(v.home.files[0].path), restoreTempDir)) // the next sweep that comes back tries again
+}
+
+// Copy implements files.Saved. The sweep counts as removed until it has a record: if this process dies before, the next one frees
+// the space.
+func (v *archivedSweep) Copy(change func(*sweeps.Trial)) (err error) {
+	id := v.sweep.ID
+	state := v.home.State.(*stateStore)
+	home := filepath.Dir(v.home.files[0].path)
+	if err := v.checkReusedSweepsExist(state); err != nil {
+		return err
+	}
+	var number []byte
+	err = state.update(func(tx *bbolt.Tx) error {
+		ids := tx.Bucket(sweepIDsBucket)
+		n, err := assignSweepNumber(ids, id)
+		number = binary.BigEndian.AppendUint32(nil, n)
+		return errors.Join(err, ids.Delete([]byte(id)), tx.Bucket(removedBucket).Put([]byte(id), number))
+	})
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(v.files)) {
+		if strings.HasPrefix(name, "logs/"+string(id)+"/") || strings.HasPrefix(name, artifactDir+"/"+string(id)+"/") {
+			if err := v.extract(name, filepath.Join(home, filepath.FromSlash(name))); err != nil {
+				return err
+			}
+		}
+	}
+	v.home.Artifacts.(*artifactStore).invalidateSize()
+	if v.metrics, err = v.openDatabase(metricsLayout); err == nil {
+		err = v.copySeries()
+	}
+	if err == nil {
+		old := binary.BigEndian.AppendUint32(nil, v.sweepNumber())
+		err = copyRenumberedRows(v.state, state.update, annotationsBucket, old, number, func([]byte) error { return nil })
+	}
+	if err == nil {
+		err = v.copySourceText(state)
+	}
+	if err == nil {
+		err = v.copyTrials(state, number, change)
+	}
+	return rewordAsBackupDamage(err)
+}
+
+// sweepNumber is the sweep's number in the backup.
+func (v *archivedSweep) sweepNumber() (n uint32) {
+	_ = v.state.view(func(tx *bbolt.Tx) error { n = sweepNumberOf(tx.Bucket(sweepIDsBucket), v.sweep.ID); return nil }) // it was found before
+	return n
+}
+
+// checkReusedSweepsExist returns an error if the home lacks a sweep whose results this one reuses: it has their series and output.
+func (v *archivedSweep) checkReusedSweepsExist(home *stateStore) error {
+	var origins []string
+	err := v.state.view(func(tx *bbolt.Tx) error {
+		number := sweepNumberOf(tx.Bucket(sweepIDsBucket), v.sweep.ID)
+		return tx.Bucket(sweepIDsBucket).ForEach(func(id, n []byte) error {
+			if tx.Bucket(reusesBucket).Get(reuseKey(binary.BigEndian.Uint32(n), number)) != nil {
+				origins = append(origins, string(id))
+			}
+			return nil
+		})
+	})
+	for _, id := range origins {
+		if _, missing := home.Sweep(id); errors.Is(missing, sweeps.ErrNotFound) {
+			return fmt.Errorf("%w: sweep %q reuses results of sweep %s, which was also removed; hint: restore that sweep first", sweeps.ErrConflict, v.sweep.Name, id)
+		}
+	}
+	return rewordAsBackupDamage(err)
+}
+
+// copyTrials copies the records of the trials, many in a commit.
+func (v *archivedSweep) copyTrials(home *stateStore, number []byte, change func(*sweeps.Trial)) error {
+	const trialsPerCommit = 1000
+	id := []byte(v.sweep.ID)
+	var batch []*sweeps.Trial
+	write := func() error {
+		rows, err := encodeTrials(batch)
+		batch = batch[:0]
+		if err != nil || len(rows) == 0 {
+			return err
+		}
+		return home.update(func(tx *bbolt.Tx) error {
+			ids := tx.Bucket(sweepIDsBucket)
+			if err := ids.Put(id, number); err != nil { // putTrials asks for it; after this commit, nothing leads to the rows
+				return err
+			}
+			_, err := putTrials(tx, rows)
+			return errors.Join(err, ids.Delete(id))
+		})
+	}
+	var failed error
+	err := (&stateStore{f: v.state}).Trials(v.sweep.ID, 0, func(t *sweeps.Trial) bool {
+		change(t)
+		batch = append(batch, t)
+		if len(batch) == trialsPerCommit {
+			failed = write()
+		}
+		return failed == nil
+	})
+	if err = errors.Join(err, failed); err != nil {
+		return err
+	}
+	return write()
+}
+
+// copySeries copies the series of the sweep, and those of what its trials used.
+func (v *archivedSweep) copySeries() error {
+	home := v.home.files[1]
+	numbers := map[string][]byte{}
+	err := v.metrics.view(func(tx *bbolt.Tx) error {
+		return tx.Bucket(sweepNumbersBucket).ForEach(func(id, number []byte) error {
+			if of, _, _ := strings.Cut(string(id), "/"); of == string(v.sweep.ID) {
+				numbers[string(id)] = bytes.Clone(number)
+			}
+			return nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	for id, old := range numbers {
+		var number []byte
+		err := home.update(func(tx *bbolt.Tx) error {
+			n, err := assignSweepNumber(tx.Bucket(sweepNumbersBucket), sweeps.SweepID(id))
+			number = binary.BigEndian.AppendUint32(nil, n)
+			return err
+		})
+		blocks := func(b []byte) error {
+			list, err := splitBlocks(b)
+			if err == nil {
+				_, err = decodeBlocks(list)
+			}
+			return err
+		}
+		series := func(b []byte) error {
+			s, err := decodeSeries(b)
+			if err == nil {
+				err = blocks(s.tail)
+			}
+			return err
+		}
+		for _, part := range []struct {
+			bucket []byte
+			check  func([]byte) error
+		}{{chunksBucket, blocks}, {seriesBucket, series}, {attemptsBucket, func([]byte) error { return nil }}} {
+			if err == nil {
+				err = copyRenumberedRows(v.metrics, home.update, part.bucket, old, number, part.check)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// copyRenumberedRows copies the entries of a bucket whose keys begin with a number, and gives them another number. Other commits may come between its
+// own.
+func copyRenumberedRows(from *boltFile, update func(func(*bbolt.Tx) error) error, bucket, old, number []byte, check func(value []byte) error) error {
+	const bytesPerCommit = 4 << 20 // bytes in a commit
+	for next := old; next != nil; {
+		var keys, values [][]byte
+		err := from.view(func(tx *bbolt.Tx) error {
+			b := tx.Bucket(bucket)
+			if b == nil { // nobody has marked a trial
+				next = nil
+				return nil
+			}
+			c, size := b.Cursor(), 0
+			k, v := c.Seek(next)
+			for ; bytes.HasPrefix(k, old) && size < bytesPerCommit; k, v = c.Next() {
+				if err := check(v); err != nil {
+					return newDamagedError(from.path, err)
+				}
+				keys, values = append(keys, slices.Concat(number, k[len(old):])), append(values, bytes.Clone(v))
+				size += len(k) + len(v)
+			}
+			next = nil
+			if bytes.HasPrefix(k, old) {
+				next = bytes.Clone(k)
+			}
+			return nil
+		})
+		if err == nil && len(keys) > 0 {
+			err = update(func(tx *bbolt.Tx) error {
+				b, err := tx.CreateBucketIfNotExists(bucket)
+				for i, k := range keys {
+					if err == nil {
+						err = b.Put(k, values[i])
+					}
+				}
+				return err
+			})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Blob implements files.Saved.
+func (v *archivedSweep) Blob(digest string) (size int64, err error) {
+	blobs := v.home.Blobs.(*blobStore)
+	path, err := blobs.path(digest)
+	if err != nil {
+		return 0, err
+	}
+	e, has := v.files["checkpoints/"+digest]
+	if !has {
+		return 0, fmt.Errorf("%w: the backup has no file %.12s", sweeps.ErrNotFound, digest)
+	}
+	if err := v.extract("checkpoints/"+digest, path+partSuffix); err != nil {
+		return 0, err
+	}
+	return e.size, blobs.Complete(digest)
+}
+
+// Reference implements files.Saved.
+func (v *archivedSweep) Reference(digest string) (at sharedstore.Copy, err error) {
+	name := referenceDir + "/" + digest
+	if _, has := v.files[name]; !has {
+		return at, fmt.Errorf("%w: the backup does not refer to a file %.12s", sweeps.ErrNotFound, digest)
+	}
+	file, err := v.readFile(name)
+	if err != nil {
+		return at, err
+	}
+	if json.NewDecoder(file).Decode(&at) != nil || at.Check() != nil || at.Digest != digest {
+		return at, fmt.Errorf("%w: the backup's %s is damaged; hint: use another backup", sweeps.ErrInvalid, name)
+	}
+	return at, nil
+}
+
+// rewordAsBackupDamage says of a damaged file that it is the backup's.
+func rewordAsBackupDamage(err error) error {
+	if d := (*damagedError)(nil); errors.As(err, &d) && filepath.Base(filepath.Dir(d.path)) == restoreTempDir {
+		return fmt.Errorf("%w: the backup's %s is damaged (%v); hint: use another backup", sweeps.ErrInvalid, filepath.Base(d.path), d.cause)
+	}
+	return err
+}

@@ -1,0 +1,179 @@
+package web
+
+import (
+	"fmt"
+	"math"
+	"mime"
+	"net/http"
+	"slices"
+
+	"swath/coordinator"
+	"swath/results/analysis"
+	"swath/sweeps"
+	"swath/sweeps/command"
+)
+
+// winner is the best configuration of a sweep, or of one value of its separate parameters.
+type winner struct {
+	For      string             `json:"for,omitempty"`
+	Trial    int64              `json:"best_trial"`
+	Mean     analysis.NullFloat `json:"mean"`
+	Count    int                `json:"count"` // 0 if no trial has finished; Mean is then the value that Trial has reached
+	Feasible bool               `json:"feasible"`
+	YAML     string             `json:"yaml"`
+	// Fresh is the unbiased result of a settled winner, which pages show instead of Mean.
+	Fresh *analysis.FreshResult `json:"fresh,omitempty"`
+}
+
+// serveWinners lists the winners of a sweep, beginning with the one that SWEEP/best names. Unlike the summary, it is cheap for a large sweep.
+func (s *Server) serveWinners(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	d, err := s.datasets.get(c, r.PathValue("sweep"))
+	if err != nil {
+		return err
+	}
+	if len(d.parts) > 0 {
+		return fmt.Errorf("%w: each sweep has its own winner\nhint: name one sweep", sweeps.ErrInvalid)
+	}
+	where := r.FormValue("where")
+	list, err := memoize(d, "best "+where, func() ([]winner, error) { return d.winners(where) })
+	if err != nil {
+		return err
+	}
+	return writeJSON(w, list)
+}
+
+// rank ranks the trials that match a filter expression.
+func (d *dataset) rank(where string) (analysis.Ranking, error) {
+	if where == "" {
+		return analysis.RankDataset(d.Dataset)
+	}
+	matching, err := d.Where(where)
+	if err != nil {
+		return analysis.Ranking{}, err
+	}
+	rows, err := matching.Read()
+	return analysis.Rank(d.file, rows), err
+}
+
+func (d *dataset) winners(where string) ([]winner, error) {
+	ranking, err := d.rank(where)
+	if err != nil {
+		return nil, err
+	}
+	list, overall := []winner{}, ranking.Winner()
+	for _, w := range ranking.Winners() {
+		out := winner{For: w.For, Trial: w.Trial.Index, Mean: analysis.NullFloat(w.Trial.Best[d.file.Objectives()[0].Name]), Feasible: w.Feasible, Fresh: w.Fresh}
+		params := w.Trial.Params
+		if w.Configuration != nil {
+			out.Mean = w.Configuration.Mean
+			out.Count = w.Configuration.Count
+			params = w.Configuration.Params
+		}
+		text, err := command.ParamsYAML(params, false)
+		if err != nil {
+			return nil, err
+		}
+		out.YAML = string(text)
+		at := len(list)
+		if out.Trial == overall.Trial.Index {
+			at = 0
+		}
+		list = slices.Insert(list, at, out)
+	}
+	return list, nil
+}
+
+// modelInfo describes the checkpoint that can be downloaded for a trial.
+type modelInfo struct {
+	Index int64              `json:"index"`
+	Kept  bool               `json:"kept"`
+	Step  int64              `json:"step"`
+	Value analysis.NullFloat `json:"value"` // of the objective, when the checkpoint was saved
+	Size  int64              `json:"size"`
+	// Note says why there is no model, or why it is not the final one. It is empty if the trial never saved one.
+	Note  string `json:"note,omitempty"`
+	Rerun string `json:"rerun,omitempty"` // the command that trains a deleted model again
+
+	sweep, digest string
+}
+
+// findModel returns the checkpoint that `swath checkpoints get --stored` would fetch for the trial of a request.
+func findModel(r *http.Request, c *coordinator.Coordinator) (m modelInfo, err error) {
+	find := c.FindTrial
+	if _, isBest := sweeps.CutBest(r.PathValue("index")); isBest || r.URL.Query().Get("any_seed") == "true" {
+		find = c.FindModel
+	}
+	t, err := find(r.PathValue("sweep") + "/" + r.PathValue("index"))
+	if err != nil {
+		return m, err
+	}
+	sw, err := c.Record(t.Sweep)
+	if err != nil {
+		return m, err
+	}
+	key := fmt.Sprintf("%s/%d", t.Sweep, t.Index) // by index, because the best trial may change
+	list, err := c.Checkpoints("", key)
+	if err != nil {
+		return m, err
+	}
+	unsent, err := c.Unsent("", key)
+	if err != nil {
+		return m, err
+	}
+	m = modelInfo{Index: t.Index, Kept: len(list) > 0, Value: analysis.NullFloat(math.NaN()), sweep: sw.Name}
+	missing := false
+	if m.Kept {
+		k := list[0]
+		m.Step = k.Step
+		m.Value = analysis.NullFloat(k.Value)
+		m.Size = k.Size
+		m.digest = k.Digest
+		m.Kept, missing = !k.Missing, k.Missing
+	}
+	rerun := "swath rerun " + command.Quoted(fmt.Sprintf("%s/%d", sw.Name, t.Index))
+	switch newer := slices.IndexFunc(unsent, func(u sweeps.Unsent) bool { return u.Complete && t.IsNewest(u.Ref.Attempt, u.Step) }); {
+	case newer >= 0:
+		m.Note = "the last checkpoint is not uploaded: " + unsent[newer].Describe()
+	case t.Outcome.Hint.Kind == sweeps.WarnOutput:
+		m.Note = "the last checkpoint is not uploaded: " + t.Outcome.Hint.Text
+	case m.Kept && t.State != sweeps.TrialFinished:
+		m.Note = fmt.Sprintf("this is not a final model, because trial %d is %s", t.Index, t.State)
+	case missing:
+		m.Note, m.Rerun = fmt.Sprintf("the model of trial %d is missing from the shared directory", t.Index), rerun
+	case !m.Kept && len(t.Checkpoints) > 0:
+		m.Note, m.Rerun = fmt.Sprintf("the model of trial %d is not kept", t.Index), rerun
+	}
+	return m, nil
+}
+
+func (s *Server) serveModelInfo(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	m, err := findModel(r, c)
+	if err != nil {
+		return err
+	}
+	return writeJSON(w, m)
+}
+
+// serveModelArchive sends a trial's checkpoint. It is stored as a tar file, so it is sent unchanged, and a download can be resumed.
+func (s *Server) serveModelArchive(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
+	m, err := findModel(r, c)
+	switch {
+	case err != nil:
+		return err
+	case m.Rerun != "":
+		return fmt.Errorf("%w: %s\nhint: `%s` trains it again", sweeps.ErrNotFound, m.Note, m.Rerun)
+	case !m.Kept && m.Note != "":
+		return fmt.Errorf("%w: %s", sweeps.ErrNotFound, m.Note)
+	case !m.Kept:
+		return fmt.Errorf("%w: trial %d has no checkpoint", sweeps.ErrNotFound, m.Index)
+	}
+	read, err := c.Files.OpenBlob(m.digest)
+	if err != nil {
+		return err
+	}
+	h := w.Header()
+	h.Set("Content-Type", "application/x-tar")
+	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": fmt.Sprintf("%s-%d.tar", m.sweep, m.Index)}))
+	h.Set("ETag", `"`+m.digest+`"`)
+	return serveVerified(w, r, read, m.Size, m.digest)
+}

@@ -1,0 +1,38 @@
+package wire
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	pb "swath/proto/swath/v1"
+	"swath/sweeps"
+)
+
+// PersonToProto converts what a user uses.
+func PersonToProto(u sweeps.PersonUsage) *pb.PersonUsage {
+	return &pb.PersonUsage{
+		Name: u.By, Slots: int64(u.SlotsNow), Gpus: u.GPUsNow, FirstDay: u.Day, Trials: u.Trials,
+		SlotTime: durationpb.New(u.Slots), GpuTime: durationpb.New(u.GPUs),
+		Quota: &pb.PersonQuota{Slots: int64(u.Quota.Slots), Gpus: u.Quota.GPUs, GpuHours: u.Quota.GPUHours},
+	}
+}
+
+// PersonFromProto is the inverse of PersonToProto.
+func PersonFromProto(p *pb.PersonUsage) sweeps.PersonUsage {
+	q := p.GetQuota()
+	return sweeps.PersonUsage{
+		PersonDay: sweeps.PersonDay{By: p.GetName(), Day: p.GetFirstDay(), Trials: p.GetTrials(), Slots: p.GetSlotTime().AsDuration(), GPUs: p.GetGpuTime().AsDuration()},
+		SlotsNow:  int(p.GetSlots()), GPUsNow: p.GetGpus(),
+		Quota: sweeps.Quota{Slots: int(q.GetSlots()), GPUs: q.GetGpus(), GPUHours: q.GetGpuHours()},
+	}
+}
+
+// People returns what each user uses, and used in a span of days; see sweeps.FirstDay.
+func (c *Client) People(ctx context.Context, span string) ([]sweeps.PersonUsage, error) {
+	r, err := c.sweeps.ListPeople(ctx, &pb.ListPeopleRequest{Span: span})
+	if err != nil {
+		return nil, c.translateError(err)
+	}
+	return Each(r.GetPeople(), PersonFromProto), nil
+}
