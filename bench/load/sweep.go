@@ -39,7 +39,7 @@ parameters:
 	return sweeps.Submission{ID: sweeps.SweepID(name), Source: []byte(source), File: name + ".yaml"}
 }
 
-// Ran is how a sweep went.
+// Ran is how long a sweep took.
 type Ran struct {
 	Submit  time.Duration // how long the submission took
 	Elapsed time.Duration // from the submission to the end of the last trial, as a user saw it
@@ -65,7 +65,7 @@ func Status(ctx context.Context, c Client, id sweeps.SweepID) (*sweeps.SweepStat
 }
 
 // RunSweep submits a sweep and waits until all its n trials have finished. Each time that
-// it has the sweep's status, it calls each with the number of ended trials. each may be nil.
+// it has the sweep's status, it calls onProgress with the number of ended trials. onProgress may be nil.
 func RunSweep(ctx context.Context, c Client, s sweeps.Submission, n int, onProgress func(ended int64) error) (Ran, error) {
 	begun := time.Now()
 	if _, err := c.Submit(ctx, s); err != nil {

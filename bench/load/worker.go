@@ -22,7 +22,7 @@ type Session interface {
 	CloseSend() error
 }
 
-// Worker is a simulated worker. It reports that every attempt has started and, Run later,
+// Worker is a simulated worker. It reports that every attempt has started and, AttemptDuration later,
 // that the attempt has succeeded. Attempts for which no slot is free are queued in the order
 // of their arrival, as in a real worker.
 type Worker struct {

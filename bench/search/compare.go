@@ -63,7 +63,7 @@ type Options struct {
 	Seeds    int     // searches of a method on a problem, unless its entry says otherwise
 	Methods  []Entry // by default random search, tpe, bayes and all of the rival
 	Rival    []string
-	Models   string // a directory of recorded models, which then are the problems; see Models
+	Models   string // a directory of recorded models, which then are the problems; see LoadModelProblems
 	Record   string // a file of finished searches, from which an interrupted comparison resumes; may be empty
 }
 
@@ -91,7 +91,7 @@ type comparison struct {
 	cache *regretCache
 }
 
-// Compare runs every method on every problem, and passes each row to tell as soon as it is known. All methods search with
+// Compare runs every method on every problem, and passes each row to onRow as soon as it is known. All methods search with
 // the same seeds.
 func Compare(ctx context.Context, o Options, onRow func(Row)) (err error) {
 	c := comparison{Options: o}

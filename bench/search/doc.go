@@ -5,6 +5,6 @@
 // value that there is. A rival, such as Optuna, is another process that proposes configurations over
 // its standard input and output; see [Rival].
 //
-// Recorded training runs of real models are problems, too; see [Models]. The directory outside has the benchmarks of other
+// Recorded training runs of real models are problems, too; see [LoadModelProblems]. The directory outside has the benchmarks of other
 // projects, including those with several objectives.
 package search

@@ -33,7 +33,7 @@ func (a Account) Name() string {
 
 func (a Account) String() string { return cmp.Or(a.Name(), "the user with ID "+strconv.Itoa(a.ID)) }
 
-// Refusal tells another account whose coordinator it has reached; nil for the own account.
+// Refusal returns an error that names the coordinator's owner, unless the account is that owner or root.
 func (a Account) Refusal() error {
 	if a.Own() {
 		return nil

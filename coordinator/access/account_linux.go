@@ -50,7 +50,7 @@ func socketOwner(local, remote netip.AddrPort) Account {
 	return a
 }
 
-// socketOwnerFromNetlink asks the kernel for one socket, with the messages of sock_diag(7). The tables have all sockets, and take it a thousand times as long.
+// socketOwnerFromNetlink asks the kernel for one socket, with the messages of sock_diag(7). Reading /proc takes a thousand times as long.
 func socketOwnerFromNetlink(local, remote netip.AddrPort) (a Account, found bool) {
 	s, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_SOCK_DIAG)
 	if err != nil {
@@ -112,7 +112,7 @@ func formatProcAddress(a netip.AddrPort, isIPv6 bool) string {
 	return fmt.Sprintf("%s:%04X ", text, a.Port())
 }
 
-// overflowUID stands for each account that a container does not have.
+// overflowUID is the ID that the kernel reports for accounts that are not mapped into a container.
 const overflowUID = 65534
 
 // hasIdentityUIDMap reports whether this process sees the machine's accounts with their own numbers.

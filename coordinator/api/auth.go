@@ -155,7 +155,7 @@ func (o Options) authorizeCall(ctx context.Context, method string) error {
 // workerAuthorizer returns an error if the caller may not act for a worker.
 type workerAuthorizer func(ctx context.Context, worker sweeps.WorkerID) error
 
-// authorizeWorker is the speaker of these options.
+// authorizeWorker is the workerAuthorizer of these options.
 func (o Options) authorizeWorker(ctx context.Context, worker sweeps.WorkerID) error {
 	if o.Access == nil {
 		return nil

@@ -98,6 +98,7 @@ func receiveUpload[Q interface{ GetData() []byte }](stream interface {
 
 func (s *checkpointService) ReadCheckpoint(r *pb.ReadCheckpointRequest, stream grpc.ServerStreamingServer[pb.ReadCheckpointResponse]) error {
 	err := s.sendCheckpoint(r, stream)
+	// Compatibility: needed for releases up to 1d76eb96.
 	if errors.Is(err, files.ErrUnreachable) && !r.GetKnowsShared() {
 		return fmt.Errorf("%w: %s", sweeps.ErrUnavailable, err.Error())
 	}

@@ -35,7 +35,7 @@ type chunker struct {
 	dir            string   // of the chunks
 	digests        []string // of all chunks so far
 	storedBytes    int64    // bytes of the chunks missing from the directory
-	discardsWrites bool     // what is written is known, and left out
+	discardsWrites bool     // the data being written is already stored
 	chunk          []byte
 	hash           uint64 // of the last 64 bytes
 }

@@ -3,8 +3,8 @@
 // An archive is a tar file. A directory has the same archive in chunks, which are named by their content. So chunks that did not
 // change since the last backup are there already. The directory has:
 //
-//	2026-12-21T12-00-05Z.backup   a list of chunks, one for each backup that is kept
-//	chunks/ab/abcdef…             the chunks of all lists
+//	2026-12-21T12-00-05Z.backup   a manifest, which lists the chunks of one backup
+//	chunks/ab/abcdef…             the chunks of all manifests
 //	writer.json                   which coordinator writes there, see Writer
 //
 // Where a chunk ends depends on the bytes before it only. So the chunks behind a change are the same as before. A large file has

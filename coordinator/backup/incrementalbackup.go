@@ -146,7 +146,7 @@ type placeholderReader struct{}
 
 func (placeholderReader) Read(p []byte) (int, error) { return len(p), nil }
 
-// manifestNames returns the names of the lists in a directory, the earliest first.
+// manifestNames returns the names of the manifests in a directory, the earliest first.
 func manifestNames(dir string) (names []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
@@ -157,7 +157,6 @@ func manifestNames(dir string) (names []string, err error) {
 	return names, err
 }
 
-// readManifest reads the list of a backup.
 func readManifest(path string) (l manifest, err error) {
 	b, err := os.ReadFile(path)
 	if err != nil {

@@ -45,7 +45,7 @@ func readError(path string, err error) error {
 	return fmt.Errorf("%w: read the backup %s: %w", sweeps.ErrNotFound, path, err)
 }
 
-// Open opens an archive: a tar file, a directory for its latest backup, or one of the lists in a directory.
+// Open opens an archive: a tar file, a directory for its latest backup, or one of the manifests in a directory.
 func Open(path string) (io.ReadSeekCloser, error) {
 	list, err := Latest(path)
 	if err != nil {
@@ -76,9 +76,9 @@ func Open(path string) (io.ReadSeekCloser, error) {
 	return r, nil
 }
 
-// chunkReader reads the archive of a list.
+// chunkReader reads the archive of a manifest.
 type chunkReader struct {
-	path       string // of the list
+	path       string // of the manifest
 	digests    []string
 	ends       []int64 // where each chunk ends
 	offset     int64

@@ -36,11 +36,11 @@ type archiveEntry struct {
 	modTime      time.Time
 }
 
-// restoreTempDir is the directory of a home for the databases of a backup from which a sweep comes back.
+// restoreTempDir is the directory of a home for the databases of a backup from which a sweep is restored.
 const restoreTempDir = "restoring"
 
 // Saved finds a removed sweep in a backup. The error wraps sweeps.ErrNotFound if the backup lacks the sweep, and sweeps.ErrExists if the home
-// still has it. Only one sweep at a time may come back. The archive is closed with the result, or after an error.
+// still has it. Only one sweep at a time may be restored. The archive is closed with the result, or after an error.
 func (s *Stores) Saved(archive io.ReadSeekCloser, nameOrID string) (_ *archivedSweep, err error) {
 	v := &archivedSweep{home: s, archive: archive, files: map[string]archiveEntry{}}
 	defer func() {
@@ -135,7 +135,7 @@ func (v *archivedSweep) Close() {
 		}
 	}
 	_ = v.archive.Close()
-	_ = os.RemoveAll(filepath.Join(filepath.Dir(v.home.files[0].path), restoreTempDir)) // the next sweep that comes back tries again
+	_ = os.RemoveAll(filepath.Join(filepath.Dir(v.home.files[0].path), restoreTempDir)) // the next restore tries again
 }
 
 // Copy implements files.Saved. The sweep counts as removed until it has a record: if this process dies before, the next one frees
@@ -371,7 +371,7 @@ func (v *archivedSweep) Reference(digest string) (at sharedstore.Copy, err error
 	return at, nil
 }
 
-// rewordAsBackupDamage says of a damaged file that it is the backup's.
+// rewordAsBackupDamage rewords an error about a damaged database if the file came from the backup.
 func rewordAsBackupDamage(err error) error {
 	if d := (*damagedError)(nil); errors.As(err, &d) && filepath.Base(filepath.Dir(d.path)) == restoreTempDir {
 		return fmt.Errorf("%w: the backup's %s is damaged (%v); hint: use another backup", sweeps.ErrInvalid, filepath.Base(d.path), d.cause)

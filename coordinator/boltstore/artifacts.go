@@ -32,7 +32,7 @@ type artifactStore struct {
 	readOnly bool
 
 	mu          sync.Mutex // held while a list is written, or a content replaced
-	isSizeKnown bool       // size has been computed
+	isSizeKnown bool
 	size        int64
 }
 
@@ -399,7 +399,7 @@ func (s *artifactStore) Remove(id sweeps.SweepID) error {
 	return nil
 }
 
-// invalidateSize makes the next call of total compute it again.
+// invalidateSize makes the next call of totalSize compute it again.
 func (s *artifactStore) invalidateSize() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -219,7 +219,7 @@ func Restore(dir string, r io.Reader, by string) (asOf time.Time, err error) {
 	}
 }
 
-// restoreFile writes a file under a temporary name, and then renames it. complete may change it before; nil if it is complete.
+// restoreFile writes a file under a temporary name, and then renames it. beforeRename, unless nil, may change it first.
 func restoreFile(path string, mode fs.FileMode, r io.Reader, beforeRename func(file string) error) error {
 	dirMode := mode | mode>>2&0o111 // whoever may read the file may enter its directory
 	if err := os.MkdirAll(filepath.Dir(path), dirMode); err != nil {

@@ -13,7 +13,7 @@ import (
 type summariesFunc func(sweeps.AttemptRef) (map[string]sweeps.Summary, error)
 
 // cacheBuilder makes batches of ended trials in a goroutine beside the commits. So a query finds most trials in columns, even after a
-// crash. The preparer also covers the records of earlier versions. It pauses while a query runs, because the query uses all CPUs.
+// crash. It also covers the records of earlier versions. It pauses while a query runs, because the query uses all CPUs.
 type cacheBuilder struct {
 	store       *stateStore
 	summaries   summariesFunc
@@ -23,7 +23,7 @@ type cacheBuilder struct {
 	mu            sync.Mutex
 	cond          sync.Cond
 	due           bool // there may be something to do
-	activeQueries int  // questions that are being answered
+	activeQueries int
 	stopped       bool
 }
 
@@ -51,7 +51,7 @@ func (p *cacheBuilder) stop() {
 	}
 }
 
-// pause makes the goroutine rest until resume is called.
+// pause makes the goroutine wait until resume is called.
 func (p *cacheBuilder) pause() (resume func()) {
 	p.updateAndSignal(func() { p.activeQueries++ })
 	return func() { p.updateAndSignal(func() { p.activeQueries-- }) }
@@ -67,7 +67,7 @@ func (p *cacheBuilder) updateAndSignal(change func()) {
 	p.cond.Broadcast()
 }
 
-// waitUntilIdleAnd blocks until no question is being answered and holds returns true. It returns false if the goroutine is to end.
+// waitUntilIdleAnd blocks until no query is running and condition returns true. It returns false if the goroutine is to end.
 func (p *cacheBuilder) waitUntilIdleAnd(condition func() bool) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -37,9 +37,9 @@ type cachedBatch struct {
 	sweepNumber  uint32
 	from, to     int64
 	offset, size int64  // offset and length in the file
-	checksum     uint32 // of the batch, which open verifies unless verified is set
+	checksum     uint32 // of the batch, which openBatch verifies unless verified is set
 	verified     bool
-	batch        *columns.Batch // nil until open has read it
+	batch        *columns.Batch // nil until openBatch has read it
 }
 
 // rowID names a row by the number of its sweep and its index.
@@ -62,10 +62,10 @@ type columnCache struct {
 	lastChange     uint64         // the latest transaction that changed ended trials
 	changesBySweep map[uint32]int // how many rows were added or changed, by sweep
 	recentChanges  int            // rows added or changed in all sweeps since markCommitted last returned true
-	batchRows      int            // of a batch; see batchRows
+	batchRows      int
 
 	// changedRows lists the rows written since the oldest running scan began. The last of them may belong to a transaction
-	// that is not committed yet. committed counts the rows before them, which every new scan sees.
+	// that is not committed yet. committedRows counts the rows before them, which every new scan sees.
 	changedRows   []rowID
 	committedRows int
 	activeScans   int
@@ -108,12 +108,12 @@ func openColumnCache(dir string, state *boltFile, identity string, opts Options)
 	return c
 }
 
-// stampForeignRecords signs records that another program wrote. Without this, a crash before the next commit would cost the file.
+// stampForeignRecords stamps records that a program without the cache wrote. Without this, a crash before the next commit would cost the file.
 func (c *columnCache) stampForeignRecords() {
-	// The error is dropped: the next commit signs the records, too.
+	// The error is dropped: the next commit stamps the records, too.
 	_ = c.state.update(func(tx *bbolt.Tx) error {
 		if k, _ := tx.Bucket(sweepsBucket).Cursor().First(); k == nil {
-			return errUnchanged // a new home has nothing to sign
+			return errUnchanged // a new home has nothing to stamp
 		}
 		return c.stampTransaction(tx)
 	})
@@ -148,8 +148,8 @@ func (c *columnCache) stampTransaction(tx *bbolt.Tx) error {
 	return tx.Bucket(metaBucket).Put(columnsKey, b)
 }
 
-// loadIndex reads the index of the file's batches. It fails if the file does not match the current records. last and noted are
-// results of signature.
+// loadIndex reads the index of the file's batches. It fails if the file does not match the current records. last and stamped are
+// results of readTransactionStamp.
 func (c *columnCache) loadIndex(last, stamped uint64) (err error) {
 	var (
 		complete  = c.lastChange == 0 // the file has the latest change of ended trials
@@ -243,7 +243,7 @@ func (c *columnCache) openBatch(k cachedBatch) (*columns.Batch, error) {
 	return b, nil
 }
 
-// beginScan must be called before a scan reads records for a batch, and finish afterwards. The result of begin is for save,
+// beginScan must be called before a scan reads records for a batch, and endScan afterwards. Its result is for saveBatch,
 // which uses it to find rows that changed during the scan.
 func (c *columnCache) beginScan() int {
 	c.mu.Lock()
@@ -352,7 +352,7 @@ func (c *columnCache) findBatch(r rowID) int {
 }
 
 // saveBatch appends a batch to the file and returns the batch, backed by the file. It is returned but not kept if its rows
-// changed since the scan began, or if writing fails. began is the result of begin. tx is the transaction that the rows
+// changed since the scan began, or if writing fails. began is the result of beginScan. tx is the transaction that the rows
 // were read in. The caller may reuse encoded.
 func (c *columnCache) saveBatch(k cachedBatch, encoded []byte, began int, tx uint64) (*columns.Batch, error) {
 	e := columnEntry{kind: entryVoid, sweepNumber: k.sweepNumber, from: k.from, to: k.to, tx: tx, size: int64(len(encoded)), checksum: checksumBytes(encoded)}
@@ -418,10 +418,10 @@ func (c *columnCache) ensureWritableFile() bool {
 	if err != nil {
 		return false
 	}
-	// Earlier changes concern no batch of the new file. The first entry has the latest of them, so that load misses none.
+	// Earlier changes concern no batch of the new file. The first entry has the latest of them, so that loadIndex misses none.
 	begin := append(columnsHeader(c.identity), columnEntry{kind: entryDropped, tx: c.lastChange}.encode()...)
 	if _, err := f.WriteAt(begin, 0); err != nil {
-		_ = f.Close() // load discards a file with an incomplete beginning
+		_ = f.Close() // loadIndex discards a file with an incomplete beginning
 		return false
 	}
 	c.file, c.end = f, int64(len(begin))

@@ -146,7 +146,7 @@ type encodedTrial struct {
 	key            sweeps.TrialKey
 	record         []byte
 	live           bool
-	hasCheckpoints bool                 // it has checkpoints
+	hasCheckpoints bool
 	reusedFrom     sweeps.SweepID       // the sweep whose result it reuses; empty for none
 	runs           []*sweeps.Provenance // what its attempts ran
 }

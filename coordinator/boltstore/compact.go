@@ -75,7 +75,7 @@ func (f *boltFile) compactIfMostlyFree(dir string, l layout, opts Options) (*bol
 
 const (
 	// minReclaimBytes is how many bytes must be free in a file before it is compacted without a
-	// request. spare is how many must stay free on the disk beside the copy.
+	// request. spareDiskBytes is how many must stay free on the disk beside the copy.
 	minReclaimBytes = 64 << 20
 	spareDiskBytes  = 64 << 20
 )

@@ -125,7 +125,7 @@ func openBolt(path string, opts Options) (f *boltFile, err error) {
 		NoSync:   opts.NoSync,
 		// bbolt writes its list of free pages with each commit. The list is short
 		// here, since little is ever deleted, and it saves reading the whole file at
-		// the next start. reclaim needs the length of the list.
+		// the next start. compactIfMostlyFree needs the length of the list.
 		FreelistType: bbolt.FreelistMapType,
 		OpenFile: func(name string, flag int, mode os.FileMode) (*os.File, error) {
 			h, err := os.OpenFile(name, flag, mode)
@@ -213,7 +213,7 @@ func (f *boltFile) recoverAndWrapError(action string, err *error) {
 // panickedInStore reports whether the innermost function of swath on the panicking stack belongs to this package.
 func panickedInStore() bool {
 	var callers [64]uintptr
-	frames := runtime.CallersFrames(callers[:runtime.Callers(3, callers[:])]) // without rescue
+	frames := runtime.CallersFrames(callers[:runtime.Callers(3, callers[:])]) // without recoverAndWrapError
 	for more := true; more; {
 		var frame runtime.Frame
 		frame, more = frames.Next()

@@ -221,7 +221,7 @@ func (w *bitWriter) finish() []byte {
 	return w.b
 }
 
-// bitReader reads what a bitWriter wrote. Beyond the end it returns zeros and sets short.
+// bitReader reads what a bitWriter wrote. Beyond the end it returns zeros and sets truncated.
 type bitReader struct {
 	b         []byte
 	next      int    // index of the next byte in b

@@ -44,7 +44,6 @@ func checkFileName(name string) error {
 	return nil
 }
 
-// `folder` returns the directory of a sweep's logs.
 func (l *logStore) sweepDir(id sweeps.SweepID) (string, error) {
 	return filepath.Join(l.root, string(id)), checkFileName(string(id))
 }
@@ -115,7 +114,7 @@ func (l *logStore) lock(path string) (unlock func()) {
 	return lock.Unlock
 }
 
-// withShortLogFile calls fn with the group that has the attempt's short output.
+// withShortLogFile calls fn with the file that has the attempt's short output.
 func (l *logStore) withShortLogFile(ref sweeps.AttemptRef, fn func(*shortLogFile) error) error {
 	dir, err := l.sweepDir(ref.Sweep)
 	if err != nil {

@@ -21,17 +21,17 @@ import (
 //	logs/SWEEP/short-INDEX   the output of the trials from INDEX on, trialsPerShortLogFile of them
 //
 // The file has a record for each append: the length of the rest, its CRC-32, then index, attempt, stream, time and text. A stream that gets
-// longer, or comes in many parts, moves into a file of its own. While there is such a file, it counts, and the records are left over.
+// longer, or comes in many parts, moves into a file of its own. If that file exists, the records of the stream are ignored.
 const (
 	trialsPerShortLogFile  = 256
 	shortLogPrefix         = "short-"
 	maxShortLogBytes       = 16 << 10 // bytes of a stream
 	maxShortLogParts       = 16       // records of a stream
-	maxCachedShortLogFiles = 128      // groups in memory
+	maxCachedShortLogFiles = 128
 	recordHeaderSize       = 8
 )
 
-// streamKey names a stream in its group.
+// streamKey names a stream in its file.
 type streamKey struct {
 	index   int64
 	attempt int
@@ -45,7 +45,7 @@ type shortLog struct {
 	parts      []logPart
 }
 
-// logPart is a piece of a stream in the file of its group.
+// logPart is a piece of a stream in a shortLogFile.
 type logPart struct {
 	offset int64
 	size   int32
@@ -62,13 +62,13 @@ type shortLogFile struct {
 	streams map[streamKey]shortLog
 }
 
-// shortLogCache are the files that were used lately.
+// shortLogCache holds the recently used files.
 type shortLogCache struct {
 	mu   sync.Mutex
 	open map[string]*shortLogFile
 }
 
-// withLockedFile calls fn with the group of an attempt, which nobody else uses meanwhile.
+// withLockedFile calls fn with the file of an attempt, which nobody else uses meanwhile.
 func (g *shortLogCache) withLockedFile(dir string, ref sweeps.AttemptRef, readOnly bool, fn func(*shortLogFile) error) error {
 	path := filepath.Join(dir, shortLogPrefix+strconv.FormatInt(ref.Index/trialsPerShortLogFile*trialsPerShortLogFile, 10))
 	g.mu.Lock()
@@ -96,7 +96,7 @@ func (g *shortLogCache) withLockedFile(dir string, ref sweeps.AttemptRef, readOn
 	return fn(file)
 }
 
-// evictUnused drops groups that nobody uses, if there are too many. The caller holds mu.
+// evictUnused drops files that nobody uses, if there are too many. The caller holds mu.
 func (g *shortLogCache) evictUnused() {
 	for path, file := range g.open {
 		if len(g.open) < maxCachedShortLogFiles {
@@ -108,7 +108,7 @@ func (g *shortLogCache) evictUnused() {
 	}
 }
 
-// evictDir forgets the groups of a directory.
+// evictDir forgets the files of a directory.
 func (g *shortLogCache) evictDir(dir string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

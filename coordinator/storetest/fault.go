@@ -12,7 +12,7 @@ import (
 // Verdict decides the result of a write.
 type Verdict int
 
-// The verdicts. Every failure returns the same error, which wraps sweeps.ErrStorage, so that the caller cannot tell the
+// The modes. Every failure returns the same error, which wraps sweeps.ErrStorage, so that the caller cannot tell the
 // failures apart.
 const (
 	// Pass lets the write through.
@@ -29,7 +29,7 @@ const (
 // errInjected is the error of every injected failure.
 var errInjected = fmt.Errorf("%w: injected failure", sweeps.ErrStorage)
 
-// applyToWrite calls the function write or fails, as the verdict says.
+// applyToWrite calls the function write or fails, as the mode says.
 func (v Verdict) applyToWrite(write func() error) error {
 	if v == FailBefore || v == FailHalf {
 		return errInjected

@@ -25,7 +25,7 @@ type dataset struct {
 	parts       []*dataset // of a joint dataset: one for each of its sweeps
 	readAt      time.Time
 
-	throttle throttle // while it lasts, the trials of a running sweep are not read again
+	throttle throttle // during its cooldown, the trials of a running sweep are not read again
 
 	answers memo.Cache[string, *cachedAnswer] // by question; pages mostly ask the same
 }
@@ -101,7 +101,7 @@ func (d *datasetCache) clear() {
 const minDatasetLifetime = time.Second
 
 // get returns the trials of a sweep, or of several whose names are separated by commas. The trials of a running sweep may
-// be out of date: they are read again when they are older than minDatasetLifetime and the dataset's rest is over. See throttle.
+// be out of date: they are read again when they are older than minDatasetLifetime and the dataset's cooldown is over. See throttle.
 func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, error) {
 	if names := strings.Split(name, ","); len(names) > 1 {
 		return d.getCombined(c, names)

@@ -262,7 +262,7 @@ type progressEvent struct {
 	Sweep   sweepSummary  `json:"sweep"`
 	Running []results.Row `json:"running"` // at most 100
 	Ended   []results.Row `json:"ended"`   // since the last message; null if there were more than maxEndedPerEvent, or some may be missing
-	// More has what the rows leave out, by the trial's index; null if Ended is.
+	// More has what the rows leave out, by the trial's index; null if EndedTrials is.
 	More     map[int64]attemptStatus `json:"more"`
 	Notes    []string                `json:"notes"`
 	Warnings []apijson.Warning       `json:"warnings"`

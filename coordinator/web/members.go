@@ -77,7 +77,7 @@ func callerOf(r *http.Request) sweeps.Member {
 	return m
 }
 
-// requestCanceler is a request that is cancelled when its member is revoked.
+// requestCanceler cancels a request when its member is revoked.
 type requestCanceler struct{ cancel context.CancelFunc }
 
 // Close implements io.Closer.
@@ -86,7 +86,7 @@ func (a *requestCanceler) Close() error {
 	return nil
 }
 
-// requireRole passes a request on if its caller has at least the role least.
+// requireRole passes a request on if its caller has at least minRole.
 func (s *Server) requireRole(minRole sweeps.Role, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		m, err := s.authenticate(r)

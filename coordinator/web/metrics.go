@@ -80,7 +80,7 @@ func (s *Server) servePrometheusMetrics(w http.ResponseWriter, r *http.Request, 
 	return err
 }
 
-// countByState calls tell with the number of items in each state, in the order of the states' names.
+// countByState calls emit with the number of items in each state, in the order of the states' names.
 func countByState[T any](list []T, state func(T) string, emit func(string, int)) {
 	counts := map[string]int{}
 	for _, x := range list {

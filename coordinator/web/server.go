@@ -53,7 +53,7 @@ type Options struct {
 type Server struct {
 	opt        Options
 	handler    http.Handler
-	cookieName string // its name
+	cookieName string
 	datasets   datasetCache
 	feeds      feeds
 	throttle   throttle

@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// cooldownFactor bounds the work for open pages about running sweeps: to one part in so many of the time.
+// cooldownFactor limits the work for open pages of running sweeps to 1/cooldownFactor of the time.
 const cooldownFactor = 100
 
-// maxCooldown bounds a rest, so that a page is never far behind.
+// maxCooldown bounds a cooldown, so that a page is never far behind.
 const maxCooldown = 15 * time.Second
 
-// throttle keeps open pages from slowing down the sweeps that they show. Every piece of work costs a rest that lasts
-// share times as long. The server has one budget for all answers: during its rest, pages should send only the requests
-// that their users cause. Each dataset has a budget, too, and is not read again during its rest.
+// throttle keeps open pages from slowing down the sweeps that they show. Each piece of work adds a cooldown that lasts
+// cooldownFactor times as long. The server has one throttle for all responses: during its cooldown, pages should send only the
+// requests that their users cause. Each dataset also has a throttle, and is not read again during its cooldown.
 type throttle struct {
 	mu          sync.Mutex
-	cooldownEnd time.Time // when the rest is over
+	cooldownEnd time.Time
 }
 
 func (b *throttle) addCooldownFor(work time.Duration) {
@@ -33,17 +33,16 @@ func (b *throttle) addCooldownFor(work time.Duration) {
 	}
 }
 
-// remainingCooldown is how much longer the rest lasts.
 func (b *throttle) remainingCooldown() time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return max(0, time.Until(b.cooldownEnd))
 }
 
-// stopwatch is a piece of work that has begun.
+// stopwatch measures a piece of work.
 type stopwatch struct {
 	startTime    time.Time
-	startCPUTime time.Duration // cpuTime at its beginning
+	startCPUTime time.Duration
 }
 
 var processStart = time.Now()

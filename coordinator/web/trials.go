@@ -215,10 +215,11 @@ const maxGroups = 20
 
 // importances divides the variance of the objective among the parameters; see [analysis.Importances].
 type importances struct {
-	Trials     int          `json:"trials"` // how many trials or settings were compared
-	Unit       string       `json:"unit"`   // "trial" or "setting"
-	Of         int          `json:"of"`     // how many trials there are
-	Best       int          `json:"best"`   // released, but the estimate no longer depends on it
+	Trials int    `json:"trials"` // how many trials or settings were compared
+	Unit   string `json:"unit"`   // "trial" or "setting"
+	Of     int    `json:"of"`     // how many trials there are
+	// Compatibility: needed for releases up to 1d76eb96.
+	Best       int          `json:"best"` // released, but the estimate no longer depends on it
 	Penalized  int          `json:"penalized"`
 	Explained  float64      `json:"explained"`
 	Note       string       `json:"note"`

@@ -80,7 +80,7 @@ func (c *Client) ReadCheckpoint(ctx context.Context, digest string, offset int64
 const uploadChunkSize = 128 << 10
 
 // UploadCheckpoint uploads the checkpoint of an attempt, whose file it reads from r. It returns when the
-// checkpoint is durable and recorded. It calls moved after each message. refused is why the coordinator does not
+// checkpoint is durable and recorded. It calls onProgress after each message. refused is why the coordinator does not
 // want the checkpoint; empty if it was recorded.
 func (c *Client) UploadCheckpoint(ctx context.Context, worker sweeps.WorkerID, ref sweeps.AttemptRef, ckpt sweeps.Checkpoint, r io.ReaderAt, onProgress func()) (refused string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -111,7 +111,7 @@ type uploadResponse[A any] interface {
 }
 
 // uploadMissingBytes sends the part of a file that the coordinator lacks, and returns the coordinator's last answer. It calls
-// moved after each message.
+// onProgress after each message.
 func uploadMissingBytes[Q, A any, P uploadResponse[A]](c *Client, stream grpc.BidiStreamingClient[Q, A], begin *Q, chunk func([]byte) *Q,
 	what string, r io.ReaderAt, size int64, onProgress func(),
 ) (refused string, last P, err error) {

@@ -22,7 +22,7 @@ func Confirming(ctx context.Context, confirm func(error) error) context.Context 
 	return context.WithValue(ctx, confirmerKey{}, confirm)
 }
 
-// confirmationInterceptor is the interceptor that does what [Confirming] says.
+// confirmationInterceptor is the interceptor that does what [WithConfirmation] says.
 func confirmationInterceptor(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, call grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	confirm, ok := ctx.Value(confirmerKey{}).(func(error) error)
 	if !ok {

@@ -29,6 +29,7 @@ func workerFeatures(w workerMessage, takesTasks bool) []sweeps.Feature {
 	if listed := w.GetFeatures(); len(listed) > 0 {
 		return convertStrings[sweeps.Feature](listed)
 	}
+	// Compatibility: needed for releases up to 1d76eb96.
 	release, named := sweeps.ReleaseOf(w.GetVersion())
 	switch {
 	case named:
@@ -46,6 +47,7 @@ func workerFeatures(w workerMessage, takesTasks bool) []sweeps.Feature {
 }
 
 // methodAddedByRelease has a method that each release added to SweepService. Released coordinators do not report their version.
+// Compatibility: needed for releases up to 1d76eb96.
 var methodAddedByRelease = map[sweeps.Release]string{
 	sweeps.Release1d76eb9: "ReportLauncher",
 	sweeps.Release6eb4e9f: "DiscardTrials",
@@ -77,6 +79,7 @@ func (c *Client) coordinatorFeatures(ctx context.Context) ([]sweeps.Feature, err
 	if err != nil || len(r.GetFeatures()) > 0 {
 		return convertStrings[sweeps.Feature](r.GetFeatures()), err
 	}
+	// Compatibility: needed for releases up to 1d76eb96.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := reflectionpb.NewServerReflectionClient(c.conn).ServerReflectionInfo(ctx)

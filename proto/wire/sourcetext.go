@@ -27,6 +27,7 @@ func SourceTextToProto(s sweeps.SourceText) *pb.SourceText {
 		if file.Text != f.Text {
 			file.Raw = []byte(f.Text)
 		}
+		// Compatibility: needed for releases up to 59b84696.
 		if f.InVersion() {
 			p.Files = append(p.Files, file)
 		} else {
@@ -96,6 +97,7 @@ func (c *Client) AttemptText(ctx context.Context, ref sweeps.AttemptRef) (sweeps
 	if err != nil {
 		return sweeps.SourceText{}, nil, c.translateError(err)
 	}
+	// Compatibility: needed for releases up to 59b84696.
 	if r.GetRun() == nil {
 		err = fmt.Errorf("%w: the coordinator is older than this swath\nhint: upgrade the coordinator", errors.ErrUnsupported)
 	}

@@ -18,7 +18,7 @@ func PersonToProto(u sweeps.PersonUsage) *pb.PersonUsage {
 	}
 }
 
-// PersonFromProto is the inverse of PersonToProto.
+// PersonFromProto is the inverse of UserUsageToProto.
 func PersonFromProto(p *pb.PersonUsage) sweeps.PersonUsage {
 	q := p.GetQuota()
 	return sweeps.PersonUsage{

@@ -19,7 +19,8 @@ func warningFromProto(p *pb.Warning) sweeps.Warning {
 	}
 }
 
-// legacyWarningsToProto converts the warnings that released versions can show, and findings the others.
+// legacyWarningsToProto converts the warnings that released versions can show, and newerWarningsToProto the others.
+// Compatibility: needed for releases up to 1d76eb96.
 func legacyWarningsToProto(list sweeps.Warnings) []*pb.Warning {
 	return Each(list.Where(sweeps.WarningKind.IsPredicate), warningToProto)
 }
@@ -30,6 +31,7 @@ func newerWarningsToProto(list sweeps.Warnings) []*pb.Warning {
 
 // AddWarnings adds the warnings of a status to its sweep, also in the form that released clients read.
 func AddWarnings(p *pb.Sweep, list sweeps.Warnings) {
+	// Compatibility: needed for releases up to 1d76eb96.
 	if len(list) > 0 {
 		p.Warnings = legacyWarningsToProto(list)
 	}
@@ -41,6 +43,7 @@ func allWarningsFromProto(p *pb.Sweep, sw *sweeps.Sweep, notes []string) sweeps.
 	if p.GetAllWarnings() != nil {
 		return Each(p.GetAllWarnings().GetWarnings(), warningFromProto)
 	}
+	// Compatibility: needed for releases up to 1d76eb96.
 	list := sw.RecordedWarnings()
 	for _, note := range notes {
 		if !slices.ContainsFunc(list, func(w sweeps.Warning) bool { return strings.Contains(note, w.Problem) }) {

@@ -111,9 +111,6 @@ func (g Gated) Gone() {
 	}
 }
 
-// These are about sweeps that somebody could leave behind: interrupted, cancelled, given to a run that
-// ends before them.
-
 // Rewrite puts something else in place of a part of the gated sweep's file.
 func (g Gated) Rewrite(old, text string) {
 	g.t.Helper()
