@@ -50,7 +50,7 @@ func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 		}
 		attempts := t.AllAttempts()
 		for i, a := range attempts {
-			if a.Run == nil || t.Reused() && reusesAnyCode {
+			if a.Run == nil || (t.Reused() && reusesAnyCode) {
 				continue
 			}
 			s := stateOf(t, a, resumes)
@@ -113,7 +113,7 @@ func stateOf(t *sweeps.Trial, a sweeps.PastAttempt, resumes bool) sweeps.CodeSta
 // CompareCode says which results of a sweep came from other code or data than a project has.
 func (c *Coordinator) CompareCode(nameOrID string, project sweeps.SourceText) (sweeps.Warnings, error) {
 	sw, err := c.find(nameOrID)
-	if err != nil || !sw.FilesVary && project.ID == sw.Code.Sources {
+	if err != nil || (!sw.FilesVary && project.ID == sw.Code.Sources) {
 		return nil, err
 	}
 	h, err := c.codeHistory(sw)
@@ -146,7 +146,8 @@ func (c *Coordinator) recordedWarnings(sw *sweeps.Sweep) sweeps.Warnings {
 		c.cfg.Log.Warn("cannot compare the code of the trials", "sweep", sw.Name, "err", err)
 		return list
 	}
-	if len(sw.Codes) > 1 || found.Has(sweeps.WarnCodeChanged) || sw.Code.Digest != "" && sw.FilesVary {
+	snapshotVaries := sw.Code.Digest != "" && sw.FilesVary
+	if len(sw.Codes) > 1 || found.Has(sweeps.WarnCodeChanged) || snapshotVaries {
 		list = list.Without(sweeps.WarnCodeChanged)
 	}
 	return slices.Concat(list, found)

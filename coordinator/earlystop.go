@@ -29,7 +29,9 @@ func earlyStopperOf(file *spec.Spec) *earlyStopper {
 	e := &earlyStopper{file: file, attempts: map[int64]seen{}, target: file.LiveTarget()}
 	if file.EarlyStop != nil {
 		criteria := file.Criteria()
-		e.pruner, e.others, e.curves = search.NewPruners(file.EarlyStop, criteria), criteria.Metrics(), map[int64]*judgedCurve{}
+		e.pruner = search.NewPruners(file.EarlyStop, criteria)
+		e.others = criteria.Metrics()
+		e.curves = map[int64]*judgedCurve{}
 	}
 	return e
 }
@@ -66,7 +68,7 @@ func (in *ingester) addEarlyStoppers(ctx context.Context, batches []curves.Batch
 // dropEarlyStoppers removes the earlyStoppers of sweeps that have ended.
 func (in *ingester) dropEarlyStoppers() {
 	for id := range in.earlyStoppers {
-		if sw, err := in.store.Sweep(string(id)); isNotFound(err) || err == nil && sw.State.Terminal() {
+		if sw, err := in.store.Sweep(string(id)); isNotFound(err) || (err == nil && sw.State.Terminal()) {
 			delete(in.earlyStoppers, id)
 			in.trialEnds.forget(id)
 		}
@@ -84,7 +86,7 @@ func (in *ingester) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) {
 		return nil, err
 	}
 	l, err := in.specs.get(sw)
-	if err != nil || l.spec.EarlyStop == nil && l.spec.LiveTarget() == nil {
+	if err != nil || (l.spec.EarlyStop == nil && l.spec.LiveTarget() == nil) {
 		return nil, nil //nolint:nilerr // a file that this version does not understand has no rules here
 	}
 	e := earlyStopperOf(l.spec)
@@ -154,7 +156,9 @@ func (in *ingester) checkEarlyStopping(batches []curves.Batch, next []int64) (st
 					now.points = max(now.points, next[k])
 				}
 			}
-			points, now.values, now.derived = recorded, e.countValues(recorded), e.newDerivedFeed(recorded)
+			points = recorded
+			now.values = e.countValues(recorded)
+			now.derived = e.newDerivedFeed(recorded)
 		}
 		e.attempts[b.Ref.Index] = now
 		if stop := in.prune(e, b.Ref, points); stop != "" {

@@ -47,7 +47,7 @@ func (c *Coordinator) keepSourceText(id sweeps.SweepID, text sweeps.SourceText) 
 	if text.IsZero() {
 		return
 	}
-	if sw, err := c.store.Sweep(string(id)); err != nil || text.ID == "" && sw.Code.Version != text.Version {
+	if sw, err := c.store.Sweep(string(id)); err != nil || (text.ID == "" && sw.Code.Version != text.Version) {
 		return
 	}
 	err := text.Check()
@@ -73,7 +73,7 @@ func (c *Coordinator) AttemptText(ref sweeps.AttemptRef) (text sweeps.SourceText
 	run = attempts[i].Run
 	if run.Files == nil { // of a released version, so only the code version can be compared
 		for _, id := range []string{"", sw.Code.Sources} {
-			if text, err = c.store.SourceText(sw.ID, id); err != nil || text.Version != "" && sweeps.SameCode(text.Version, run.Code) {
+			if text, err = c.store.SourceText(sw.ID, id); err != nil || (text.Version != "" && sweeps.SameCode(text.Version, run.Code)) {
 				return text, run, err
 			}
 		}

@@ -32,13 +32,10 @@ func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.Readings {
 	}
 	known, _ := c.ambiguities.Get(sw.ID)
 	finished := sw.Counts.Finished
-	if finished == known.trials || !sw.State.Terminal() && finished < 4*known.trials {
+	if isRecent(sw, known.trials) {
 		return known.candidates
 	}
-	if file.Trainer != "" || file.Objective.Name == "" || file.Front() != nil || sw.MetricSource.Values > 0 && sw.MetricSource.Line == "" {
-		return nil
-	}
-	if sw.MetricSource.Logger != "" { // printed numbers are no alternative to a logger's curve
+	if file.Trainer != "" || file.Objective.Name == "" || file.Front() != nil || !mayBePrinted(sw.MetricSource) {
 		return nil
 	}
 	metric := file.Objective
@@ -55,6 +52,18 @@ func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.Readings {
 	known = objectiveAmbiguity{finished, objective.Candidates(metric.Name, metric.Goal, trials)}
 	c.ambiguities.Put(sw.ID, known)
 	return known.candidates
+}
+
+// isRecent reports whether a check that read the output of so many finished trials need not be repeated yet.
+func isRecent(sw *sweeps.Sweep, checkedTrials int64) bool {
+	finished := sw.Counts.Finished
+	return finished == checkedTrials || (!sw.State.Terminal() && finished < 4*checkedTrials)
+}
+
+// mayBePrinted reports whether a metric may be read from printed output, and not from a report or a logger.
+func mayBePrinted(source sweeps.MetricSource) bool {
+	isReported := source.Values > 0 && source.Line == ""
+	return !isReported && source.Logger == ""
 }
 
 // IsAmbiguous reports whether a sweep has candidates, for a decision that cannot be undone. It does not trust the cached answer while

@@ -29,14 +29,13 @@ func (c *Checks) checkInputs(sw *sweeps.Sweep, file *spec.Spec) inputAmbiguity {
 		return inputAmbiguity{}
 	}
 	known, _ := c.inputs.Get(sw.ID)
-	finished := sw.Counts.Finished
-	if finished == known.trials || !sw.State.Terminal() && finished < 4*known.trials {
+	if isRecent(sw, known.trials) {
 		return known
 	}
-	known = inputAmbiguity{trials: finished}
+	known = inputAmbiguity{trials: sw.Counts.Finished}
 	texts := map[int64]objective.Trial{}
 	for _, name := range file.Inputs(file.Objective.Name) {
-		if from := sw.MetricSource; name == from.Metric && (from.Values > 0 && from.Line == "" || from.Logger != "") { // it is not read from the output
+		if name == sw.MetricSource.Metric && !mayBePrinted(sw.MetricSource) {
 			continue
 		}
 		if slices.ContainsFunc(append(file.ReadRules(), sw.Reread...), func(r sweeps.MetricRule) bool {

@@ -20,7 +20,8 @@ func (c *Checks) GPUAdvice(sw *sweeps.Sweep) []string {
 	const some = 8
 	now := c.Now()
 	known, has := c.advice.Get(sw.ID)
-	if has && (sw.State.Terminal() && known.ended == sw.Counts.Ended() || now.Sub(known.at) < time.Minute) {
+	isFinal := sw.State.Terminal() && known.ended == sw.Counts.Ended()
+	if has && (isFinal || now.Sub(known.at) < time.Minute) {
 		return known.list
 	}
 	indices := make([]int64, 0, some)

@@ -29,7 +29,10 @@ func (s *State) Check() error {
 		waits := map[*sweeps.Trial]bool{}
 		for _, q := range w.queue {
 			waits[q.trial] = true
-			if sw := s.sweeps[q.trial.Sweep]; w.connected && q.recallable() && (w.cordoned != "" || w.refusing != "" || sw != nil && (sw.State == sweeps.SweepPaused || sw.excludes(w))) {
+			sw := s.sweeps[q.trial.Sweep]
+			blockedBySweep := sw != nil && (sw.State == sweeps.SweepPaused || sw.excludes(w))
+			isBlocked := w.cordoned != "" || w.refusing != "" || blockedBySweep
+			if w.connected && q.recallable() && isBlocked {
 				bad("I14: %s waits in the queue of worker %s, is to begin no more, and is not recalled", q.trial.TrialKey, id)
 			}
 			if w.running[q.trial.TrialKey] != q.trial {
@@ -83,7 +86,7 @@ func (s *State) checkIndex(bad func(string, ...any)) {
 				continue
 			}
 			n++
-			if m := in.list[i]; m.w != w || m.load != load(w) || i > 0 && in.Less(i, (i-1)/2) {
+			if m := in.list[i]; m.w != w || m.load != load(w) || (i > 0 && in.Less(i, (i-1)/2)) {
 				bad("I10: worker %s is out of order among those that %s", id, what)
 			}
 		}
@@ -251,7 +254,8 @@ func (s *State) checkSweep(id sweeps.SweepID, sw *sweep, held map[sweeps.TrialKe
 	}
 	seen := map[int64]bool{}
 	for i, c := range sw.Best {
-		if seen[c.Index] || len(sw.Best) > sw.policy.Retention.Best || i > 0 && c.Value != sw.Best[i-1].Value && (c.Value > sw.Best[i-1].Value) != (sw.policy.Goal != sweeps.Maximize) {
+		isOutOfOrder := i > 0 && c.Value != sw.Best[i-1].Value && (c.Value > sw.Best[i-1].Value) != (sw.policy.Goal != sweeps.Maximize)
+		if seen[c.Index] || len(sw.Best) > sw.policy.Retention.Best || isOutOfOrder {
 			bad("I12: the best checkpoints of sweep %s are %v", id, sw.Best)
 		}
 		seen[c.Index] = true

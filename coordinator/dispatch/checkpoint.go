@@ -25,9 +25,12 @@ func (s *State) onCheckpointed(now time.Time, e Checkpointed) error {
 	if i := t.ResumePoint(); i >= 0 {
 		last := t.Checkpoints[i]
 		// A script may evaluate for so long that the score follows the upload.
-		scored := last.Attempt == c.Attempt && math.IsNaN(last.Value) && (!math.IsNaN(c.Value) || c.Unclear && !last.Unclear)
-		if last.Digest == c.Digest && !scored || last.Attempt == c.Attempt && last.Step > c.Step {
-			return nil // repeated, or late, or the one that the attempt began with
+		becameUnclear := c.Unclear && !last.Unclear
+		addsScore := last.Attempt == c.Attempt && math.IsNaN(last.Value) && (!math.IsNaN(c.Value) || becameUnclear)
+		isRepeated := last.Digest == c.Digest && !addsScore // it may also be the one that the attempt began with
+		isLate := last.Attempt == c.Attempt && last.Step > c.Step
+		if isRepeated || isLate {
+			return nil
 		}
 	}
 	// A record that is being written may share the slice.

@@ -71,7 +71,8 @@ func (s *State) retryElsewhere(now time.Time, sw *sweep) bool {
 	}
 	// If nothing has finished, the sweep is probably at fault, so it tries other workers only once.
 	other := sw.request.suited.first(func(w *worker) bool {
-		return !s.avoids(sw, w) && (sw.finishers[w.ID] || sw.Counts.Finished == 0 && len(sw.Exclusions) == 0 && sw.streaks[w] == nil)
+		deservesFirstTry := sw.Counts.Finished == 0 && len(sw.Exclusions) == 0 && sw.streaks[w] == nil
+		return !s.avoids(sw, w) && (sw.finishers[w.ID] || deservesFirstTry)
 	})
 	if other == nil {
 		return false
@@ -91,7 +92,8 @@ func (sw *sweep) doubts(w *worker) bool {
 		return false
 	}
 	return slices.ContainsFunc(st.trials, func(t *sweeps.Trial) bool {
+		failsOnlyHere := st.length > 1 && sw.passed > 0
 		return t.State == sweeps.TrialFailed && t.Worker == w.ID && !sw.ownErrors[t.Outcome.Message] &&
-			(st.length > 1 && sw.passed > 0 || environmentErrors().MatchString(t.Outcome.Message))
+			(failsOnlyHere || environmentErrors().MatchString(t.Outcome.Message))
 	})
 }

@@ -84,7 +84,9 @@ func (s *State) compete() bool {
 		if first == nil {
 			first = sw
 		}
-		several = several || known != "" && sw.By != "" && sw.By != known
+		if known != "" && sw.By != "" && sw.By != known {
+			several = true
+		}
 		known = cmp.Or(known, sw.By)
 		matters = matters || !sw.brisk.After(s.now) || sw.policy.Priority != first.policy.Priority
 		if several && matters {
@@ -202,7 +204,8 @@ func (s *State) least(g *priorityGroup) int {
 func stepBack(groups []*priorityGroup) (moved bool) {
 	first := groups[0]
 	for i := 1; i < len(groups) && compareGroups(groups[i], first) < 0; i++ {
-		groups[i-1], groups[i], moved = groups[i], first, true
+		groups[i-1], groups[i] = groups[i], first
+		moved = true
 	}
 	return moved
 }

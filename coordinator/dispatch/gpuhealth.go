@@ -248,7 +248,7 @@ func (st *gpuStreak) endExperiment() {
 // endExperiments uses the suspended GPUs again whose trials have all ended, or can run nowhere else.
 func (s *State) endExperiments(now time.Time, sw *sweep) {
 	mayFinish := func(t *sweeps.Trial) bool {
-		return t.State == sweeps.TrialRunning || t.State == sweeps.TrialPending && s.fitsAnyWorker(sw, t)
+		return t.State == sweeps.TrialRunning || (t.State == sweeps.TrialPending && s.fitsAnyWorker(sw, t))
 	}
 	for _, st := range sw.gpus.failing {
 		if !st.suspended {

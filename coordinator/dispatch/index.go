@@ -141,7 +141,7 @@ func (s *set) first(does func(*worker) bool) *worker {
 	var look func(int)
 	look = func(i int) {
 		switch {
-		case i >= len(s.list) || found >= 0 && s.Less(found, i): // all workers below i in the heap come later, too
+		case i >= len(s.list) || (found >= 0 && s.Less(found, i)): // all workers below i in the heap come later, too
 		case does(s.list[i].w):
 			found = i
 		default:

@@ -37,7 +37,8 @@ func (sw *sweep) machines() int { return max(1, sw.policy.Needs.Machines) }
 // GPUs may not.
 func (w *worker) isApart(from []*worker) bool {
 	return !slices.ContainsFunc(from, func(other *worker) bool {
-		return other == w || w.host != nil && other.host == w.host && w.sharesGPU(other)
+		isOnSameHost := w.host != nil && other.host == w.host
+		return other == w || (isOnSameHost && w.sharesGPU(other))
 	})
 }
 

@@ -83,7 +83,10 @@ func (w *worker) position(priority int) int {
 
 // takesMore reports whether the worker's queue has a place for a trial of this priority.
 func (w *worker) takesMore(priority int) bool {
-	return w.open() && w.alone == nil && (w.position(priority) < w.depth() || len(w.preparing) > 0 && w.lined() < w.yielded())
+	if !w.open() || w.alone != nil {
+		return false
+	}
+	return w.position(priority) < w.depth() || (len(w.preparing) > 0 && w.lined() < w.yielded())
 }
 
 // canQueue reports whether the worker may queue a trial with this request, if its queue has a

@@ -208,7 +208,7 @@ func (s *State) overQuota(sw *sweep) (why string, passes bool) {
 		return fmt.Sprintf("%s has %s, a trial of the sweep needs %d, and the quota is %d", who, plural.Count(has, "slot"), wants, l.Slots), wants <= l.Slots
 	}
 	wants := sw.wantsGPUs(sw.request.needs)
-	if wants == 0 || l.GPUs == 0 && l.GPUHours == 0 {
+	if wants == 0 || (l.GPUs == 0 && l.GPUHours == 0) {
 		return "", false
 	}
 	var has sweeps.PersonUsage

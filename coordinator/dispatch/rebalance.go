@@ -72,7 +72,8 @@ func (s *State) underused(priority int) (workers []*worker, fits map[*sweep]bool
 		}
 		for _, m := range sw.request.free.list {
 			k := s.reserved.room[m.w]
-			if k != nil && (s.reserved.spare[m.w] != nil || m.w.hinders(sw.request.needs, k.request.needs)) || s.reserved.whole[m.w] || s.avoids(sw, m.w) {
+			isRoomReserved := k != nil && (s.reserved.spare[m.w] != nil || m.w.hinders(sw.request.needs, k.request.needs))
+			if isRoomReserved || s.reserved.whole[m.w] || s.avoids(sw, m.w) {
 				continue
 			}
 			if seen == nil {

@@ -63,21 +63,30 @@ func (s *State) reserveWhole(now time.Time, l level) {
 // workers. It recalls the queued trials of sweeps that come later there. Before other sweeps of the priority are served, it reserves one worker for
 // a sweep, or as many as one of its trials runs on. Before lower priorities are served, it reserves workers for all trials that are ready.
 func (s *State) reserveRoom(now time.Time, l level, all bool) {
-	if all && (l.lowest || s.shares()) || s.enough() {
+	isNeedless := all && (l.lowest || s.shares())
+	if isNeedless || s.enough() {
 		return
 	}
 	for _, sw := range l.ready {
 		r, machines := sw.request, sw.machines()
 		among := &r.split
-		if machines > 1 || all && len(r.split.list)+len(r.short.list) == 0 {
+		if machines > 1 || (all && len(r.split.list)+len(r.short.list) == 0) {
 			among = &r.suited
 		}
-		if len(among.list) == 0 || all && machines > 1 || !s.ready(now, sw) || !sw.startsBeside(now) || s.fits(now, sw) ||
-			!slices.ContainsFunc(s.order, func(other *sweep) bool { return s.outranks(sw, other) }) {
+		if len(among.list) == 0 || (all && machines > 1) {
+			continue
+		}
+		if !s.ready(now, sw) || !sw.startsBeside(now) || s.fits(now, sw) {
+			continue
+		}
+		if !slices.ContainsFunc(s.order, func(other *sweep) bool { return s.outranks(sw, other) }) {
 			continue
 		}
 		may := func(w *worker) bool {
-			return s.reserved.room[w] == nil && !s.avoids(sw, w) && (s.offersBeside(now, sw, w) || s.mayReturn(now, sw) && !w.fitsAfterEnd(r))
+			if s.reserved.room[w] != nil || s.avoids(sw, w) {
+				return false
+			}
+			return s.offersBeside(now, sw, w) || (s.mayReturn(now, sw) && !w.fitsAfterEnd(r))
 		}
 		var chosen []*worker
 		if all && among == &r.split {
@@ -87,8 +96,11 @@ func (s *State) reserveRoom(now time.Time, l level, all bool) {
 					chosen = append(chosen, m.w)
 				}
 			}
-		} else if chosen = among.fill(nil, machines, may); len(chosen) < machines {
-			continue
+		} else {
+			chosen = among.fill(nil, machines, may)
+			if len(chosen) < machines {
+				continue
+			}
 		}
 		for _, w := range chosen {
 			s.reserved.room[w] = sw

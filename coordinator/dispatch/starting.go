@@ -14,5 +14,6 @@ func (s *State) Starting(id sweeps.SweepID) bool {
 			return true
 		}
 	}
-	return sw.round != 0 || sw.proposal.question != 0 && sw.proposal.answer == nil && !sw.proposal.exhausted
+	awaitsProposal := sw.proposal.question != 0 && sw.proposal.answer == nil && !sw.proposal.exhausted
+	return sw.round != 0 || awaitsProposal
 }

@@ -22,7 +22,8 @@ func (p *Policy) checkTimeLimit(t *sweeps.Trial, out sweeps.Outcome) sweeps.Outc
 	if len(t.Checkpoints) > 0 && !p.StartsOver && !ignoredCheckpoint {
 		progressed = t.Checkpoints[0].Attempt
 	}
-	switch out.Outlasted = false; {
+	out.Outlasted = false
+	switch {
 	case out.Class != sweeps.ClassPreempted, progressed == t.Attempt:
 	case wastedAllocationAfter(t, progressed):
 		out.Outlasted = true
