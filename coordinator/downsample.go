@@ -72,7 +72,9 @@ type part struct {
 }
 
 func (k *part) add(p sweeps.Point) {
-	for i, better := range [4]bool{false, sweeps.Minimize.Better(p.Value, k.kept[1].Value), sweeps.Maximize.Better(p.Value, k.kept[2].Value), true} {
+	isMin := sweeps.Minimize.Better(p.Value, k.kept[1].Value)
+	isMax := sweeps.Maximize.Better(p.Value, k.kept[2].Value)
+	for i, better := range [4]bool{false, isMin, isMax, true} { // first, minimum, maximum, last
 		if k.points == 0 || better {
 			k.kept[i], k.places[i] = p, k.points
 		}

@@ -69,6 +69,8 @@ func (s *State) Check() error {
 	}
 	for id, sw := range s.sweeps {
 		s.checkSweep(id, sw, held, bad)
+		checkCheckpoints(id, sw, bad)
+		checkCounts(id, sw, bad)
 	}
 	return errors.Join(errs...)
 }
@@ -232,6 +234,10 @@ func (s *State) checkSweep(id sweeps.SweepID, sw *sweep, held map[sweeps.TrialKe
 			bad("I6: %s waits after %d charged failures of %d retries", t.TrialKey, t.Charged, sw.policy.Retries)
 		}
 	}
+}
+
+// checkCheckpoints verifies the checkpoints and the chains of a sweep's trials.
+func checkCheckpoints(id sweeps.SweepID, sw *sweep, bad func(string, ...any)) {
 	for _, list := range [][]*sweeps.Trial{slices.Collect(maps.Values(sw.running)), sw.waiting.all()} {
 		for _, t := range list {
 			if n := len(t.Checkpoints); n > max(sw.policy.Retention.Last, minCheckpoints)+1 {
@@ -260,6 +266,10 @@ func (s *State) checkSweep(id sweeps.SweepID, sw *sweep, held map[sweeps.TrialKe
 		}
 		seen[c.Index] = true
 	}
+}
+
+// checkCounts compares the counts in a sweep's record with its trials and its cursor.
+func checkCounts(id sweeps.SweepID, sw *sweep, bad func(string, ...any)) {
 	if n := int64(len(sw.running)); n != sw.Counts.Running {
 		bad("I5: sweep %s counts %d running trials, there are %d", id, sw.Counts.Running, n)
 	}
