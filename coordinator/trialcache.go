@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -57,7 +58,7 @@ func (m *trialCache) trials(id sweeps.SweepID, read func(sweeps.SweepID) ([]*swe
 
 // put adds a trial, or replaces the trial with the same index.
 func (r *cachedTrials) put(t *sweeps.Trial) {
-	i, is := slices.BinarySearchFunc(r.trials, t.Index, func(t *sweeps.Trial, index int64) int { return int(min(max(t.Index-index, -1), 1)) })
+	i, is := slices.BinarySearchFunc(r.trials, t.Index, func(t *sweeps.Trial, index int64) int { return cmp.Compare(t.Index, index) })
 	if is {
 		r.trials[i] = t
 	} else {

@@ -17,7 +17,7 @@ func (s *State) Check() error {
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 
 	held := map[sweeps.TrialKey][]sweeps.WorkerID{}
-	if len(s.byID) != len(s.workers) || !slices.IsSortedFunc(s.byID, func(a, b *worker) int { return compare(a.ID, b.ID) }) {
+	if len(s.byID) != len(s.workers) || !slices.IsSortedFunc(s.byID, func(a, b *worker) int { return cmp.Compare(a.ID, b.ID) }) {
 		bad("I10: the list of %d workers is not that of the %d there are, by id", len(s.byID), len(s.workers))
 	}
 	s.checkIndex(bad)

@@ -9,9 +9,7 @@ import (
 // extend adds trials that the plan does not have. Each begins with the checkpoint in its record. Their indices are taken from
 // the cursor, so a trial that was planned for the cursor is planned again.
 func (sw *sweep) extend(s *State, further []*sweeps.Trial, how sweeps.Continuation) {
-	sw.head = nil
-	sw.window = window{}
-	sw.proposal = proposal{}
+	sw.resetLookahead()
 	sw.Enough = false // the user wants these trials all the same
 	for _, t := range further {
 		t.TrialKey = sweeps.TrialKey{Sweep: sw.ID, Index: sw.Next}

@@ -172,7 +172,7 @@ func (s *set) fill(list []*worker, n int, does func(*worker) bool) []*worker {
 func (s *set) Len() int { return len(s.list) }
 func (s *set) Less(i, j int) bool {
 	a, b := s.list[i], s.list[j]
-	return cmp.Or(cmp.Compare(a.load, b.load), compare(a.w.ID, b.w.ID)) < 0
+	return cmp.Or(cmp.Compare(a.load, b.load), cmp.Compare(a.w.ID, b.w.ID)) < 0
 }
 func (s *set) Swap(i, j int) {
 	s.list[i], s.list[j] = s.list[j], s.list[i]

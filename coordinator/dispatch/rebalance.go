@@ -101,7 +101,7 @@ func longest(queues []backlog, n int) (picked []*queued) {
 		return nil
 	}
 	slices.SortFunc(queues, func(a, b backlog) int {
-		return cmp.Or(cmp.Compare(len(b.last), len(a.last)), compare(a.w.ID, b.w.ID))
+		return cmp.Or(cmp.Compare(len(b.last), len(a.last)), cmp.Compare(a.w.ID, b.w.ID))
 	})
 	for left := len(queues[0].last); left > 0; left-- { // the longest are shortened to left - 1
 		for _, b := range queues {

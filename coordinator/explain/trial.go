@@ -5,6 +5,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -93,8 +94,8 @@ func Silence(sw *sweeps.Sweep, t *sweeps.Trial, since time.Duration, line string
 // LastLine returns the last line that has text. A progress bar writes its line anew, so only the last version counts.
 func LastLine(s string) string {
 	lines := strings.FieldsFunc(s, func(r rune) bool { return r == '\n' || r == '\r' })
-	for i := len(lines) - 1; i >= 0; i-- {
-		if line := []rune(strings.TrimSpace(strings.ToValidUTF8(lines[i], ""))); len(line) > 0 {
+	for _, text := range slices.Backward(lines) {
+		if line := []rune(strings.TrimSpace(strings.ToValidUTF8(text, ""))); len(line) > 0 {
 			const longest = 160
 			if len(line) > longest {
 				return string(line[:longest]) + "…"
