@@ -12,7 +12,7 @@ func (c *Coordinator) Annotate(ctx context.Context, change sweeps.AnnotationChan
 	if err := change.Check(); err != nil {
 		return err
 	}
-	sw, err := c.find(string(change.Sweep))
+	sw, err := c.findSweep(string(change.Sweep))
 	if err != nil {
 		return err
 	}
@@ -30,7 +30,7 @@ func (c *Coordinator) Annotate(ctx context.Context, change sweeps.AnnotationChan
 		}
 	}
 	entry := &sweeps.AuditEntry{Verb: "tag", Sweep: sw.ID, Of: sw.Name, Detail: change.String()}
-	return c.request(ctx, request{audit: entry, annotation: &change}.personal(ctx))
+	return c.sendRequest(ctx, request{audit: entry, annotation: &change}.withUserFrom(ctx))
 }
 
 // Annotations returns the tags and notes of a sweep's trials, by index.

@@ -16,27 +16,27 @@ import (
 
 // A user's action and its audit log entry are written in the same commit.
 
-type personKey struct{}
+type userKey struct{}
 
 // As returns a context for calls by a user. The audit log records their actions under this name.
 func As(ctx context.Context, name string) context.Context {
-	return context.WithValue(ctx, personKey{}, name)
+	return context.WithValue(ctx, userKey{}, name)
 }
 
-func personOf(ctx context.Context) string {
-	name, _ := ctx.Value(personKey{}).(string)
+func userOf(ctx context.Context) string {
+	name, _ := ctx.Value(userKey{}).(string)
 	return name
 }
 
-type ownKey struct{}
+type onlyOwnKey struct{}
 
 // OnlyOwn returns a context for calls that change only the user's own sweeps. For the sweep of another user they return
 // ErrNotOwner, and change nothing.
-func OnlyOwn(ctx context.Context) context.Context { return context.WithValue(ctx, ownKey{}, true) }
+func OnlyOwn(ctx context.Context) context.Context { return context.WithValue(ctx, onlyOwnKey{}, true) }
 
-// personal returns the request with the user of the context.
-func (r request) personal(ctx context.Context) request {
-	r.by, r.onlyOwn = personOf(ctx), ctx.Value(ownKey{}) != nil
+// withUserFrom returns the request with the user of the context.
+func (r request) withUserFrom(ctx context.Context) request {
+	r.user, r.onlyOwn = userOf(ctx), ctx.Value(onlyOwnKey{}) != nil
 	r.reply = make(chan error, 1)
 	return r
 }
@@ -47,20 +47,20 @@ func (c *Coordinator) checkOwner(r request, entry *sweeps.AuditEntry) error {
 		return nil
 	}
 	sw := c.reuseKeys[entry.Sweep]
-	return r.mayChange(sw.name, sw.by)
+	return r.checkOwner(sw.name, sw.owner)
 }
 
-// mayChange is checkOwner for a sweep with this name and owner.
-func (r request) mayChange(sweep, owner string) error {
-	if r.onlyOwn && owner != "" && owner != r.by {
+// checkOwner is checkOwner for a sweep with this name and owner.
+func (r request) checkOwner(sweep, owner string) error {
+	if r.onlyOwn && owner != "" && owner != r.user {
 		return fmt.Errorf("%w: sweep %s belongs to %s", sweeps.ErrNotOwner, sweep, owner)
 	}
 	return nil
 }
 
 // Note adds an audit log entry for an action that does not involve the dispatcher.
-func (c *Coordinator) Note(ctx context.Context, verb, of, detail string) error {
-	return c.request(ctx, request{audit: &sweeps.AuditEntry{Verb: verb, Of: of, Detail: detail}}.personal(ctx))
+func (c *Coordinator) Note(ctx context.Context, action, subject, detail string) error {
+	return c.sendRequest(ctx, request{audit: &sweeps.AuditEntry{Verb: action, Of: subject, Detail: detail}}.withUserFrom(ctx))
 }
 
 // AuditLog returns the audit log of a sweep, or the whole log if nameOrID is empty, newest first. It returns at most limit
@@ -69,7 +69,7 @@ func (c *Coordinator) AuditLog(nameOrID string, limit int) ([]sweeps.AuditEntry,
 	if nameOrID == "" {
 		return c.store.AuditLog(func(sweeps.AuditEntry) bool { return true }, limit)
 	}
-	sw, err := c.find(nameOrID)
+	sw, err := c.findSweep(nameOrID)
 	if err != nil && !isNotFound(err) {
 		return nil, err
 	}
@@ -88,8 +88,8 @@ func (c *Coordinator) AuditLog(nameOrID string, limit int) ([]sweeps.AuditEntry,
 // MaxAuditEntries is the number of audit log entries that a store keeps. Older entries are dropped.
 const MaxAuditEntries = 20_000
 
-// maxDetail is the maximum length of an audit log entry's detail, in bytes.
-const maxDetail = 300
+// maxAuditDetail is the maximum length of an audit log entry's detail, in bytes.
+const maxAuditDetail = 300
 
 // auditEntry returns the audit log entry for a request, or nil if the request needs none. It must be called before the event is
 // applied.
@@ -101,12 +101,12 @@ func (c *Coordinator) auditEntry(state *dispatch.State, r request) *sweeps.Audit
 	if a == nil {
 		return nil
 	}
-	a.By, a.At = r.by, c.cfg.Now()
+	a.By, a.At = r.user, c.cfg.Now()
 	if a.Of == "" {
 		a.Of = c.reuseKeys[a.Sweep].name
 	}
-	if len(a.Detail) > maxDetail {
-		cut := maxDetail
+	if len(a.Detail) > maxAuditDetail {
+		cut := maxAuditDetail
 		for !utf8.RuneStart(a.Detail[cut]) {
 			cut--
 		}

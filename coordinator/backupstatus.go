@@ -10,50 +10,50 @@ import (
 	"swath/sweeps"
 )
 
-// backedUp says how the regular backups go.
-type backedUp struct {
+// backupTracker says how the regular backups go.
+type backupTracker struct {
 	mu     sync.Mutex
 	status backupStatus
 }
 
 type backupStatus struct {
-	last     time.Time // of the latest backup; zero if there was none since the start
-	failed   string    // why the latest try failed; empty if it did not
-	failures int       // in a row
-	since    time.Time // of the first of them
+	lastSuccess  time.Time // of the latest backup; zero if there was none since the start
+	lastError    string    // why the latest try failed; empty if it did not
+	failures     int       // in a row
+	failingSince time.Time // of the first of them
 }
 
-func (b *backedUp) get() backupStatus {
+func (b *backupTracker) get() backupStatus {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.status
 }
 
 // record takes the result of a backup, and returns the number of consecutive failures before and after it.
-func (b *backedUp) record(failed string, now time.Time) (before, after int) {
+func (b *backupTracker) record(failed string, now time.Time) (before, after int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	s := &b.status
 	before = s.failures
-	s.failed = failed
+	s.lastError = failed
 	if failed == "" {
-		s.last, s.failures = now, 0
+		s.lastSuccess, s.failures = now, 0
 		return before, 0
 	}
 	if before == 0 {
-		s.since = now
+		s.failingSince = now
 	}
 	s.failures++
 	return before, s.failures
 }
 
 // BackedUp records how a regular backup into a directory went. It returns how many failed in a row, with this one or before it.
-func (c *Coordinator) BackedUp(ctx context.Context, folder string, err error) (failures int) {
+func (c *Coordinator) BackedUp(ctx context.Context, dir string, err error) (failures int) {
 	failed := ""
 	if err != nil {
 		failed = strings.TrimPrefix(err.Error(), sweeps.ErrStorage.Error()+": ")
 	}
-	before, after := c.backedUp.record(failed, c.cfg.Now())
+	before, after := c.backups.record(failed, c.cfg.Now())
 	detail := ""
 	switch {
 	case failed != "" && before == 0:
@@ -62,7 +62,7 @@ func (c *Coordinator) BackedUp(ctx context.Context, folder string, err error) (f
 		detail = "works again"
 	}
 	if detail != "" {
-		if err := c.Note(ctx, "backup", folder, detail); err != nil {
+		if err := c.Note(ctx, "backup", dir, detail); err != nil {
 			c.cfg.Log.Warn("cannot record how the backups go", "err", err)
 		}
 	}
@@ -71,15 +71,15 @@ func (c *Coordinator) BackedUp(ctx context.Context, folder string, err error) (f
 
 // LastBackup returns when the latest regular backup was written, and whether a later one failed. The time is zero if there was none.
 func (c *Coordinator) LastBackup() (at time.Time, failing bool) {
-	b := c.backedUp.get()
-	return b.last, b.failures > 0
+	b := c.backups.get()
+	return b.lastSuccess, b.failures > 0
 }
 
 // Notes lists what the coordinator's operator should fix.
 func (c *Coordinator) Notes() (notes []string) {
-	b := c.backedUp.get()
+	b := c.backups.get()
 	if b.failures > 0 {
-		notes = append(notes, fmt.Sprintf("the coordinator has written no backup since %s: %s", b.since.Local().Format(time.DateTime), b.failed))
+		notes = append(notes, fmt.Sprintf("the coordinator has written no backup since %s: %s", b.failingSince.Local().Format(time.DateTime), b.lastError))
 	}
 	return notes
 }

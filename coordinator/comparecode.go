@@ -16,14 +16,14 @@ import (
 
 // codeHistory has what the attempts of a sweep ran.
 type codeHistory struct {
-	states    []sweeps.CodeState // the newest first
-	continued map[int64]bool     // the trials that a plain rerun would start from another one's checkpoint
-	mismatch  sweeps.PastAttempt // one whose worker's checkout differs, if there is any
+	states          []sweeps.CodeState // the newest first
+	continuedTrials map[int64]bool     // the trials that a plain rerun would start from another one's checkpoint
+	mismatch        sweeps.PastAttempt // one whose worker's checkout differs, if there is any
 }
 
-type datedState struct {
+type datedCodeState struct {
 	sweeps.CodeState
-	started time.Time
+	startedAt time.Time
 }
 
 func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
@@ -36,24 +36,24 @@ func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 			return h, err
 		}
 	}
-	var all []datedState
+	var all []datedCodeState
 	add := func(in sweeps.SweepID, s sweeps.CodeState, started time.Time) {
 		if s.Files != nil && err == nil {
 			s.Sources, err = c.Sources(in, s.Files.Sources)
 		}
-		all = append(all, datedState{s, started})
+		all = append(all, datedCodeState{s, started})
 	}
-	h.continued = map[int64]bool{}
+	h.continuedTrials = map[int64]bool{}
 	readErr := c.Trials(string(sw.ID), func(t *sweeps.Trial) bool {
 		if t.BuildsOnParent() {
-			h.continued[t.Index] = true
+			h.continuedTrials[t.Index] = true
 		}
 		attempts := t.AllAttempts()
 		for i, a := range attempts {
 			if a.Run == nil || (t.Reused() && reusesAnyCode) {
 				continue
 			}
-			s := stateOf(t, a, resumes)
+			s := codeStateOf(t, a, resumes)
 			s.Pruner = pruner.partOf(t, attempts, i)
 			if add(t.Latest().Sweep, s, a.Started); s.Use != sweeps.StateEvidence && s.Files != nil && s.Files.Mismatch != "" {
 				h.mismatch = a
@@ -67,13 +67,13 @@ func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 	if sw.Reused > 0 && sw.Code.Sources != "" { // a reused result stands for a run of these files
 		add(sw.ID, sweeps.CodeState{Use: sweeps.StateReference, Files: &sweeps.RunFiles{Sources: sw.Code.Sources}}, sw.Created)
 	}
-	h.states = newestFirst(all)
+	h.states = sortStatesNewestFirst(all)
 	return h, err
 }
 
-// newestFirst orders states by the age of their files. A snapshot is older than the edits to its project, even if a trial ran it later.
-func newestFirst(all []datedState) (states []sweeps.CodeState) {
-	byStart := func(a, b datedState) int { return a.started.Compare(b.started) }
+// sortStatesNewestFirst orders states by the age of their files. A snapshot is older than the edits to its project, even if a trial ran it later.
+func sortStatesNewestFirst(all []datedCodeState) (states []sweeps.CodeState) {
+	byStart := func(a, b datedCodeState) int { return a.startedAt.Compare(b.startedAt) }
 	slices.SortStableFunc(all, byStart)
 	sources, sent := "", time.Time{}
 	for i, s := range all {
@@ -81,10 +81,10 @@ func newestFirst(all []datedState) (states []sweeps.CodeState) {
 			continue
 		}
 		if s.Files.Sources != sources {
-			sources, sent = s.Files.Sources, s.started.Add(-time.Nanosecond)
+			sources, sent = s.Files.Sources, s.startedAt.Add(-time.Nanosecond)
 		}
 		if s.Files.InSnapshot && len(s.Files.Changes) == 0 {
-			all[i].started = sent
+			all[i].startedAt = sent
 		}
 	}
 	slices.SortStableFunc(all, byStart)
@@ -94,8 +94,8 @@ func newestFirst(all []datedState) (states []sweeps.CodeState) {
 	return states
 }
 
-// stateOf returns the part that an attempt has in the comparison. resumes says that interrupted trials get their checkpoints back.
-func stateOf(t *sweeps.Trial, a sweeps.PastAttempt, resumes bool) sweeps.CodeState {
+// codeStateOf returns the part that an attempt has in the comparison. resumes says that interrupted trials get their checkpoints back.
+func codeStateOf(t *sweeps.Trial, a sweeps.PastAttempt, resumes bool) sweeps.CodeState {
 	s := sweeps.CodeState{Trial: t.Index, Version: a.Run.Code, Files: a.Run.Files, Completed: !a.Ended.IsZero() && a.Outcome.Class == sweeps.ClassOK}
 	wasInterrupted := a.Outcome.Class == sweeps.ClassPreempted || a.Outcome.Class == sweeps.ClassLost
 	switch {
@@ -112,7 +112,7 @@ func stateOf(t *sweeps.Trial, a sweeps.PastAttempt, resumes bool) sweeps.CodeSta
 
 // CompareCode says which results of a sweep came from other code or data than a project has.
 func (c *Coordinator) CompareCode(nameOrID string, project sweeps.SourceText) (sweeps.Warnings, error) {
-	sw, err := c.find(nameOrID)
+	sw, err := c.findSweep(nameOrID)
 	if err != nil || (!sw.FilesVary && project.ID == sw.Code.Sources) {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func (c *Coordinator) CompareCode(nameOrID string, project sweeps.SourceText) (s
 		return nil, err
 	}
 	now := sweeps.CodeState{Use: sweeps.StateReference, Version: project.Version, Files: &sweeps.RunFiles{}, Sources: &project}
-	list := h.describe(sw.Name, sweeps.CompareCode(slices.Insert(slices.Clip(h.states), 0, now)), "")
+	list := h.changeWarnings(sw.Name, sweeps.CompareCode(slices.Insert(slices.Clip(h.states), 0, now)), "")
 	return append(list, h.uncheckedDataNote(project)...), nil
 }
 
@@ -141,7 +141,7 @@ func (c *Coordinator) recordedWarnings(sw *sweeps.Sweep) sweeps.Warnings {
 	if !sw.FilesVary && !list.Has(sweeps.WarnCodeChanged) {
 		return list
 	}
-	found, err := c.mixedCode.Load(mixedKeyOf(sw), func() (sweeps.Warnings, error) { return c.mixedCodeWarnings(sw) })
+	found, err := c.codeComparisons.Load(codeComparisonKeyOf(sw), func() (sweeps.Warnings, error) { return c.mixedCodeWarnings(sw) })
 	if err != nil {
 		c.cfg.Log.Warn("cannot compare the code of the trials", "sweep", sw.Name, "err", err)
 		return list
@@ -153,15 +153,15 @@ func (c *Coordinator) recordedWarnings(sw *sweeps.Sweep) sweeps.Warnings {
 	return slices.Concat(list, found)
 }
 
-// mixedKey identifies a cached comparison. That reads all trials, so a large running sweep repeats it only after 5% more have finished.
-type mixedKey struct {
+// codeComparisonKey identifies a cached comparison. That reads all trials, so a large running sweep repeats it only after 5% more have finished.
+type codeComparisonKey struct {
 	sweep sweeps.SweepID
 	name  string
 	stage int // 0 if each commit outdates it
 }
 
-func mixedKeyOf(sw *sweeps.Sweep) mixedKey {
-	key := mixedKey{sweep: sw.ID, name: sw.Name}
+func codeComparisonKeyOf(sw *sweeps.Sweep) codeComparisonKey {
+	key := codeComparisonKey{sweep: sw.ID, name: sw.Name}
 	for n := int64(2000); n < sw.Finished && sw.State == sweeps.SweepRunning; n += n / 20 {
 		key.stage++
 	}
@@ -177,7 +177,7 @@ func (c *Coordinator) mixedCodeWarnings(sw *sweeps.Sweep) (sweeps.Warnings, erro
 	if sw.Code.Digest != "" && len(found.Version.Trials) > 0 { // a rerun gets the code that was sent
 		found = sweeps.CompareCode(slices.Insert(h.states, 0, sweeps.CodeState{Use: sweeps.StateReference, Version: sw.Code.Version}))
 	}
-	list := h.describe(sw.Name, found, "the results mix versions of the ")
+	list := h.changeWarnings(sw.Name, found, "the results mix versions of the ")
 	if sw.State.Terminal() { // no further attempt will decide
 		list = append(list, h.uncheckedDataNote(sweeps.SourceText{})...)
 	}
@@ -193,8 +193,8 @@ func (c *Coordinator) mixedCodeWarnings(sw *sweeps.Sweep) (sweeps.Warnings, erro
 	return list, nil
 }
 
-// describe returns a line for each kind of difference. If there is a lead, it precedes the subject of those that affect results.
-func (h codeHistory) describe(sweep string, found sweeps.CodeComparison, lead string) (list sweeps.Warnings) {
+// changeWarnings returns a line for each kind of difference. If there is a lead, it precedes the subject of those that affect results.
+func (h codeHistory) changeWarnings(sweep string, found sweeps.CodeComparison, lead string) (list sweeps.Warnings) {
 	add := func(kind sweeps.WarningKind, subject string, o sweeps.Outdated) {
 		all := slices.Sorted(slices.Values(slices.Concat(o.Trials, o.Stopped)))
 		if len(all) == 0 {
@@ -217,7 +217,7 @@ func (h codeHistory) describe(sweep string, found sweeps.CodeComparison, lead st
 		for _, r := range ranges {
 			rerun = append(rerun, sweep+"/"+r)
 		}
-		if slices.ContainsFunc(all, func(i int64) bool { return h.continued[i] }) {
+		if slices.ContainsFunc(all, func(i int64) bool { return h.continuedTrials[i] }) {
 			rerun = append(rerun, "--fresh")
 		}
 		w.Fix = "repeat " + which + " with `" + command.Quoted(rerun...) + "`"

@@ -24,8 +24,8 @@ type storedProject struct {
 	configs map[string]command.Config // by path
 }
 
-// read returns the values of a trial's config files that no parameter replaces, and the replacements of the others.
-func (r *configReader) read(t *sweeps.Trial) (unswept, swept map[string]any, err error) {
+// readValues returns the values of a trial's config files that no parameter replaces, and the replacements of the others.
+func (r *configReader) readValues(t *sweeps.Trial) (unswept, swept map[string]any, err error) {
 	if t.Run == nil || r.file == nil {
 		return nil, nil, nil
 	}
@@ -33,7 +33,7 @@ func (r *configReader) read(t *sweeps.Trial) (unswept, swept map[string]any, err
 	if p == nil {
 		text, _, err := r.c.AttemptText(t.Latest())
 		if err != nil {
-			return nil, nil, unlessNotFound(err)
+			return nil, nil, ignoreNotFound(err)
 		}
 		p = &storedProject{text, command.ProgramIn(text), map[string]command.Config{}}
 		r.projects[t.Run.Code] = p
@@ -59,12 +59,12 @@ func (r *configReader) read(t *sweeps.Trial) (unswept, swept map[string]any, err
 	return unswept, swept, nil
 }
 
-// columns returns a trial's values of some keys, by the names of their columns.
-func (r *configReader) columns(t *sweeps.Trial, keys []string) (sweeps.Params, error) {
+// columnValues returns a trial's values of some keys, by the names of their columns.
+func (r *configReader) columnValues(t *sweeps.Trial, keys []string) (sweeps.Params, error) {
 	if len(keys) == 0 {
 		return nil, nil
 	}
-	unswept, swept, err := r.read(t)
+	unswept, swept, err := r.readValues(t)
 	found := sweeps.Params{}
 	for _, key := range keys {
 		value, has := swept[key]
@@ -81,7 +81,7 @@ func (r *configReader) columns(t *sweeps.Trial, keys []string) (sweeps.Params, e
 // DifferentConfigKeys returns the keys of config files whose unswept values differ between sweeps that are not large. Those that have a
 // string are listed separately, because it may be a secret.
 func (c *Coordinator) DifferentConfigKeys(list []*sweeps.Sweep) (numbers, texts []string, err error) {
-	if slices.ContainsFunc(list, func(sw *sweeps.Sweep) bool { return sw.Dispatched > mostWithUnlisted }) {
+	if slices.ContainsFunc(list, func(sw *sweeps.Sweep) bool { return sw.Dispatched > maxTrialsWithUnlisted }) {
 		return nil, nil, nil
 	}
 	first := map[string]any{}
@@ -91,7 +91,7 @@ func (c *Coordinator) DifferentConfigKeys(list []*sweeps.Sweep) (numbers, texts 
 		file, failed := c.currentSpec(sw.ID)
 		r := configReader{c, file, map[string]*storedProject{}}
 		err := c.Trials(string(sw.ID), func(t *sweeps.Trial) bool {
-			values, _, err := r.read(t)
+			values, _, err := r.readValues(t)
 			for key, value := range values {
 				_, isText := value.(string)
 				hasText[key], first[key] = hasText[key] || isText, cmp.Or(first[key], value)

@@ -581,7 +581,7 @@ func TestLease(t *testing.T) {
 // A worker that was disconnected for longer than its lease continues the trials that no other worker started. Late
 // messages from its previous connection do not interfere, whether they arrive in the same turn as the new connection
 // or the turn before.
-func TestCutOffWorkerGoesOn(t *testing.T) {
+func TestCutOffWorkerContinues(t *testing.T) {
 	for _, dialled := range []time.Duration{600 * time.Millisecond, 1500 * time.Millisecond} {
 		t.Run(dialled.String(), func(t *testing.T) {
 			bubble(t, func(w *world) {

@@ -28,11 +28,11 @@ func newFaces(t *testing.T, texts ...string) faces {
 	for i, text := range texts {
 		must(t, os.WriteFile(filepath.Join(f.dir, string(rune('a'+i))), []byte(strings.Repeat(text, 5<<20)), 0o644)) // large files have pieces of their own
 	}
-	folder, err := chunk.Scan(f.dir)
+	dir, err := chunk.Scan(f.dir)
 	must(t, err)
-	f.manifest, err = folder.Describe(t.Context(), filepath.Join(t.TempDir(), "known"), func(int64) {})
+	f.manifest, err = dir.Describe(t.Context(), filepath.Join(t.TempDir(), "known"), func(int64) {})
 	must(t, err)
-	f.Data = sweeps.Data{Path: "faces", Digest: chunk.Digest(f.manifest.Encode()), Stamp: folder.Fingerprint()}
+	f.Data = sweeps.Data{Path: "faces", Digest: chunk.Digest(f.manifest.Encode()), Stamp: dir.Fingerprint()}
 	return f
 }
 
@@ -87,7 +87,7 @@ func TestDataStaysWithItsSweeps(t *testing.T) {
 		}
 		must(t, w.submitWith("a", one))
 		if n := w.sendFaces("b", two); n != 1 {
-			t.Errorf("%d pieces of a folder were missing of which half is there", n)
+			t.Errorf("%d pieces of a directory were missing of which half is there", n)
 		}
 		must(t, w.submitWith("b", two))
 		w.wantFiles(5)

@@ -6,13 +6,13 @@ import (
 	"swath/sweeps"
 )
 
-// checkAfter returns an error if the sweeps that a sweep should wait for do not exist, or wait for this one themselves.
-func (c *Coordinator) checkAfter(id sweeps.SweepID, after []string) error {
+// checkDependencies returns an error if the sweeps that a sweep should wait for do not exist, or wait for this one themselves.
+func (c *Coordinator) checkDependencies(id sweeps.SweepID, after []string) error {
 	const deepest = 100
 	for depth := 0; len(after) > 0 && depth < deepest; depth++ {
 		var next []string
 		for _, name := range after {
-			other, err := c.find(name)
+			other, err := c.findSweep(name)
 			if err != nil && depth == 0 {
 				return fmt.Errorf("after: %w", err)
 			}

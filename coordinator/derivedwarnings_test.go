@@ -34,7 +34,7 @@ func TestADivisionByZeroIsReported(t *testing.T) {
 	})
 }
 
-func TestAnEditToAnAmbiguousInputPutsTheResultInDoubt(t *testing.T) {
+func TestAnEditToAnAmbiguousInputMakesTheResultAmbiguous(t *testing.T) {
 	bubble(t, func(w *world) {
 		m := w.connect("a", 1)
 		w.submit("s", 2, lossIs("c"))

@@ -16,35 +16,35 @@ func (c *Coordinator) checkDisk(state *dispatch.State, now time.Time) {
 	if c.cfg.DiskFull == nil {
 		return
 	}
-	if now.Sub(c.diskChecked) >= diskCheckInterval || now.Before(c.diskChecked) {
-		c.diskChecked, c.full = now, c.cfg.DiskFull()
+	if now.Sub(c.diskCheckedAt) >= diskCheckInterval || now.Before(c.diskCheckedAt) {
+		c.diskCheckedAt, c.diskFullReason = now, c.cfg.DiskFull()
 	}
-	was := state.Halted()
-	if c.full == was {
+	oldReason := state.Halted()
+	if c.diskFullReason == oldReason {
 		return
 	}
 	switch {
-	case was == "":
-		c.cfg.Log.Warn("the disk is almost full; running trials continue, but no sweeps are accepted and no trials start until space is freed", "why", c.full)
-	case c.full == "":
+	case oldReason == "":
+		c.cfg.Log.Warn("the disk is almost full; running trials continue, but no sweeps are accepted and no trials start until space is freed", "why", c.diskFullReason)
+	case c.diskFullReason == "":
 		c.cfg.Log.Warn("the disk has free space again; accepting sweeps and starting trials")
 	}
-	_ = state.Step(now, dispatch.Halt{Reason: c.full}) // no caller waits for an answer
+	_ = state.Step(now, dispatch.Halt{Reason: c.diskFullReason}) // no caller waits for an answer
 }
 
-// health records the disk problems that keep the coordinator from working.
-type health struct {
-	mu     sync.Mutex
-	halted string    // why the dispatcher is halted; empty if it is not
-	idle   bool      // no worker holds a trial
-	failed error     // the last failure to write
-	at     time.Time // when failed occurred
-	logged time.Time // when a failure was last logged
+// diskHealth records the disk problems that keep the coordinator from working.
+type diskHealth struct {
+	mu         sync.Mutex
+	haltReason string    // why the dispatcher is halted; empty if it is not
+	idle       bool      // no worker holds a trial
+	lastError  error     // the last failure to write
+	failedAt   time.Time // when failed occurred
+	loggedAt   time.Time // when a failure was last logged
 }
 
-// recent is how long after a failed write the disk counts as not writable. Writes that wait are retried more often than
+// writeFailureWindow is how long after a failed write the disk counts as not writable. Writes that wait are retried more often than
 // this.
-const recent = 10 * time.Second
+const writeFailureWindow = 10 * time.Second
 
 // HealthProblem describes why the coordinator cannot make progress: its disk is below the reserve or cannot be written. It
 // returns an empty string if the coordinator is healthy. stuck means that running trials make no progress either, because there
@@ -53,14 +53,14 @@ func (c *Coordinator) HealthProblem() (what string, stuck bool) {
 	return c.health.problem(c.cfg.Now())
 }
 
-func (h *health) problem(now time.Time) (what string, stuck bool) {
+func (h *diskHealth) problem(now time.Time) (what string, stuck bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	switch {
-	case h.failed != nil && now.Sub(h.at) < recent:
-		return h.failed.Error(), true
-	case h.halted != "":
-		return h.halted, h.idle
+	case h.lastError != nil && now.Sub(h.failedAt) < writeFailureWindow:
+		return h.lastError.Error(), true
+	case h.haltReason != "":
+		return h.haltReason, h.idle
 	}
 	return "", false
 }
@@ -73,29 +73,29 @@ func (c *Coordinator) Disk() (free, total int64) {
 	return c.cfg.Blobs.Space()
 }
 
-func (h *health) update(halted string, idle bool) {
+func (h *diskHealth) update(halted string, idle bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.halted, h.idle = halted, idle
+	h.haltReason, h.idle = halted, idle
 }
 
-// cannotWrite records that a write failed, and logs it. The same error is logged at most once a minute, because failed
+// reportWriteFailure records that a write failed, and logs it. The same error is logged at most once a minute, because failed
 // writes are retried every few seconds.
-func (c *Coordinator) cannotWrite(ctx context.Context, what string, err error) {
-	if c.health.noteFailure(err, c.cfg.Now()) {
+func (c *Coordinator) reportWriteFailure(ctx context.Context, what string, err error) {
+	if c.health.recordFailure(err, c.cfg.Now()) {
 		c.cfg.Log.ErrorContext(ctx, what, "err", err)
-		c.watch.TouchAll() // no commit will wake them
+		c.watchers.TouchAll() // no commit will wake them
 	}
 }
 
-// noteFailure records a failed write, and reports whether to log it.
-func (h *health) noteFailure(err error, now time.Time) bool {
+// recordFailure records a failed write, and reports whether to log it.
+func (h *diskHealth) recordFailure(err error, now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	isRepeated := h.failed != nil && h.failed.Error() == err.Error() && now.Sub(h.logged) < time.Minute
-	h.failed, h.at = err, now
+	isRepeated := h.lastError != nil && h.lastError.Error() == err.Error() && now.Sub(h.loggedAt) < time.Minute
+	h.lastError, h.failedAt = err, now
 	if !isRepeated {
-		h.logged = now
+		h.loggedAt = now
 	}
 	return !isRepeated
 }

@@ -12,85 +12,85 @@ import (
 // points are left. If steps go back, the parts have equally many points instead.
 //
 // Thin reads the points twice, and holds only the points that are left: a curve may be longer than the memory.
-func Downsample(points iter.Seq[sweeps.Point], most int) []sweeps.Point {
-	curves := map[string]*extent{}
+func Downsample(points iter.Seq[sweeps.Point], maxPoints int) []sweeps.Point {
+	curves := map[string]*curveExtent{}
 	for p := range points {
 		c := curves[p.Metric]
 		if c == nil {
-			c = &extent{low: p.Step, high: p.Step, last: p.Step}
+			c = &curveExtent{minStep: p.Step, maxStep: p.Step, lastStep: p.Step}
 			curves[p.Metric] = c
 		}
-		c.back = c.back || p.Step < c.last
-		c.low = min(c.low, p.Step)
-		c.high = max(c.high, p.Step)
-		c.last = p.Step
+		c.stepsGoBack = c.stepsGoBack || p.Step < c.lastStep
+		c.minStep = min(c.minStep, p.Step)
+		c.maxStep = max(c.maxStep, p.Step)
+		c.lastStep = p.Step
 		c.points = c.points + 1
 	}
 	var out []sweeps.Point
-	var kept part
+	var kept curveBucket
 	for p := range points {
 		c := curves[p.Metric]
 		if c == nil {
 			continue // the metric was begun meanwhile
 		}
-		if number := c.part(p.Step, most); c != kept.of || number != kept.number {
+		if number := c.nextBucket(p.Step, maxPoints); c != kept.curve || number != kept.number {
 			out = kept.appendTo(out)
-			kept = part{of: c, number: number}
+			kept = curveBucket{curve: c, number: number}
 		}
 		kept.add(p)
 	}
 	return kept.appendTo(out)
 }
 
-// extent says where the steps of a curve lie.
-type extent struct {
-	points, low, high, last int64
-	back                    bool // a step is less than the one before
-	seen                    int64
+// curveExtent says where the steps of a curve lie.
+type curveExtent struct {
+	points, minStep, maxStep, lastStep int64
+	stepsGoBack                        bool // a step is less than the one before
+	pointsSeen                         int64
 }
 
-// part returns the number of the part that the next point belongs to.
-func (c *extent) part(step int64, most int) int64 {
-	c.seen++
-	parts := float64(max(1, most/4))
+// nextBucket returns the number of the part that the next point belongs to.
+func (c *curveExtent) nextBucket(step int64, maxPoints int) int64 {
+	c.pointsSeen++
+	parts := float64(max(1, maxPoints/4))
 	switch {
-	case c.points <= int64(most):
-		return c.seen // each point is a part
-	case c.back:
-		return int64(float64(c.seen-1) / float64(c.points) * parts)
+	case c.points <= int64(maxPoints):
+		return c.pointsSeen // each point is a part
+	case c.stepsGoBack:
+		return int64(float64(c.pointsSeen-1) / float64(c.points) * parts)
 	}
-	return int64((float64(step) - float64(c.low)) / (float64(c.high) - float64(c.low) + 1) * parts)
+	return int64((float64(step) - float64(c.minStep)) / (float64(c.maxStep) - float64(c.minStep) + 1) * parts)
 }
 
-// part has the points that are kept of a part of a curve: the first, the least, the greatest and the last.
-type part struct {
-	of     *extent
-	number int64
-	points int
-	kept   [4]sweeps.Point
-	places [4]int // of the kept points in the part
+// curveBucket has the points that are kept of a part of a curve: the first, the least, the greatest and the last.
+type curveBucket struct {
+	curve     *curveExtent
+	number    int64
+	points    int
+	extremes  [4]sweeps.Point
+	positions [4]int // of the kept points in the part
 }
 
-func (k *part) add(p sweeps.Point) {
-	isMin := sweeps.Minimize.Better(p.Value, k.kept[1].Value)
-	isMax := sweeps.Maximize.Better(p.Value, k.kept[2].Value)
+func (k *curveBucket) add(p sweeps.Point) {
+	isMin := sweeps.Minimize.Better(p.Value, k.extremes[1].Value)
+	isMax := sweeps.Maximize.Better(p.Value, k.extremes[2].Value)
 	for i, better := range [4]bool{false, isMin, isMax, true} { // first, minimum, maximum, last
 		if k.points == 0 || better {
-			k.kept[i], k.places[i] = p, k.points
+			k.extremes[i], k.positions[i] = p, k.points
 		}
 	}
 	k.points++
 }
 
 // appendTo appends the points that are kept, in their order, each once.
-func (k *part) appendTo(out []sweeps.Point) []sweeps.Point {
+func (k *curveBucket) appendTo(out []sweeps.Point) []sweeps.Point {
 	order, last := [4]int{0, 1, 2, 3}, -1
-	if k.places[1] > k.places[2] {
+	if k.positions[1] > k.positions[2] {
 		order = [4]int{0, 2, 1, 3}
 	}
 	for _, i := range order {
-		if k.points > 0 && k.places[i] > last {
-			out, last = append(out, k.kept[i]), k.places[i]
+		if k.points > 0 && k.positions[i] > last {
+			out, last = append(out, k.extremes[i]), k.positions[i]
 		}
 	}
 	return out

@@ -17,37 +17,37 @@ type earlyStoppers map[sweeps.SweepID]*earlyStopper
 
 // earlyStopper applies a sweep's pruner and target to the points of its trials.
 type earlyStopper struct {
-	file     *spec.Spec
-	pruner   *search.Pruners        // nil if the sweep only has a target
-	others   []string               // the metrics that the pruner needs besides the objective
-	curves   map[int64]*judgedCurve // what the pruner has of each trial; see pruning.go
-	attempts map[int64]seen         // by the index of the trial
-	target   *float64               // nil unless a single value can reach it; see target.go for the others
+	file         *spec.Spec
+	pruner       *search.Pruners           // nil if the sweep only has a target
+	otherMetrics []string                  // the metrics that the pruner needs besides the objective
+	curves       map[int64]*judgedCurve    // what the pruner has of each trial; see pruning.go
+	attempts     map[int64]attemptProgress // by the index of the trial
+	target       *float64                  // nil unless a single value can reach it; see target.go for the others
 }
 
 func earlyStopperOf(file *spec.Spec) *earlyStopper {
-	e := &earlyStopper{file: file, attempts: map[int64]seen{}, target: file.LiveTarget()}
+	e := &earlyStopper{file: file, attempts: map[int64]attemptProgress{}, target: file.LiveTarget()}
 	if file.EarlyStop != nil {
 		criteria := file.Criteria()
 		e.pruner = search.NewPruners(file.EarlyStop, criteria)
-		e.others = criteria.Metrics()
+		e.otherMetrics = criteria.Metrics()
 		e.curves = map[int64]*judgedCurve{}
 	}
 	return e
 }
 
-// seen is how much of a trial an earlyStopper has processed: the attempt, and the number of its points.
-type seen struct {
-	attempt int
-	points  int64
-	values  int // of the objective in the attempt's series
-	derived derivedFeed
+// attemptProgress is how much of a trial an earlyStopper has processed: the attempt, and the number of its points.
+type attemptProgress struct {
+	attempt     int
+	points      int64
+	values      int // of the objective in the attempt's series
+	derivedFeed derivedFeed
 }
 
 // addEarlyStoppers creates the missing earlyStoppers of the batches' sweeps. It must run before their points are recorded.
 func (in *ingester) addEarlyStoppers(ctx context.Context, batches []curves.Batch) {
 	for _, b := range batches {
-		if _, outdated := in.outdated.LoadAndDelete(b.Ref.Sweep); outdated {
+		if _, outdated := in.outdatedSweeps.LoadAndDelete(b.Ref.Sweep); outdated {
 			delete(in.earlyStoppers, b.Ref.Sweep)
 			// Its successor reads the decisions from the store, so wait for their commit.
 			in.hooks.awaitCommit(ctx)
@@ -55,7 +55,7 @@ func (in *ingester) addEarlyStoppers(ctx context.Context, batches []curves.Batch
 		if _, known := in.earlyStoppers[b.Ref.Sweep]; known {
 			continue
 		}
-		in.dropEarlyStoppers()
+		in.dropEndedEarlyStoppers()
 		e, err := in.newEarlyStopper(b.Ref.Sweep)
 		if err != nil { // the next points try again
 			in.log.Error("early stopping waits until the sweep can be read", "sweep", b.Ref.Sweep, "err", err)
@@ -65,8 +65,8 @@ func (in *ingester) addEarlyStoppers(ctx context.Context, batches []curves.Batch
 	}
 }
 
-// dropEarlyStoppers removes the earlyStoppers of sweeps that have ended.
-func (in *ingester) dropEarlyStoppers() {
+// dropEndedEarlyStoppers removes the earlyStoppers of sweeps that have ended.
+func (in *ingester) dropEndedEarlyStoppers() {
 	for id := range in.earlyStoppers {
 		if sw, err := in.store.Sweep(string(id)); isNotFound(err) || (err == nil && sw.State.Terminal()) {
 			delete(in.earlyStoppers, id)
@@ -93,7 +93,7 @@ func (in *ingester) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) {
 	if e.pruner == nil {
 		return e, nil
 	}
-	in.trialEnds.collect(id)
+	in.trialEnds.startCollecting(id)
 	var trials []*sweeps.Trial
 	err = in.store.Trials(id, 0, func(t *sweeps.Trial) bool { trials = append(trials, t); return true })
 	if err != nil {
@@ -109,8 +109,8 @@ func (in *ingester) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) {
 
 // earlyStopPoints reads an attempt's recorded points of the metrics that the pruner and the target depend on.
 func (in *ingester) earlyStopPoints(e *earlyStopper, ref sweeps.AttemptRef) (points []sweeps.Point, err error) {
-	view := in.hooks.settled(e.file)
-	for _, metric := range append([]string{e.file.Objective.Name}, e.others...) {
+	view := in.hooks.stableView(e.file)
+	for _, metric := range append([]string{e.file.Objective.Name}, e.otherMetrics...) {
 		readErr := view.Read(ref, metric, func(p sweeps.Point) bool { points = append(points, p); return true })
 		err = cmp.Or(err, readErr)
 	}
@@ -136,10 +136,10 @@ func (in *ingester) checkEarlyStopping(batches []curves.Batch, next []int64) (st
 		if isSuperseded || isDuplicate {
 			continue
 		}
-		points, now := b.Points, seen{b.Ref.Attempt, next[i], 0, known.derived}
+		points, now := b.Points, attemptProgress{b.Ref.Attempt, next[i], 0, known.derivedFeed}
 		if b.Ref.Attempt == known.attempt {
-			points = in.withDerived(e, b.Ref, &now.derived, points[max(known.points-b.First, 0):])
-			now.values = known.values + e.countValues(points)
+			points = in.withDerivedPoints(e, b.Ref, &now.derivedFeed, points[max(known.points-b.First, 0):])
+			now.values = known.values + e.countObjectiveValues(points)
 		}
 		// The recorded series of an attempt may begin with points of the attempt before.
 		if b.Ref.Attempt != known.attempt || e.mayHaveCaughtUp(b.Ref, known.values, now.values) {
@@ -157,14 +157,14 @@ func (in *ingester) checkEarlyStopping(batches []curves.Batch, next []int64) (st
 				}
 			}
 			points = recorded
-			now.values = e.countValues(recorded)
-			now.derived = e.newDerivedFeed(recorded)
+			now.values = e.countObjectiveValues(recorded)
+			now.derivedFeed = e.newDerivedFeed(recorded)
 		}
 		e.attempts[b.Ref.Index] = now
 		if stop := in.prune(e, b.Ref, points); stop != "" {
 			stops = append(stops, dispatch.EndEarly{Ref: b.Ref, Why: stop})
 		}
-		if reached, known := e.onTarget(points); known {
+		if reached, known := e.reachesTarget(points); known {
 			in.hooks.enqueue(dispatch.OnTarget{Ref: b.Ref, Reached: reached})
 		}
 	}
@@ -178,13 +178,13 @@ func (in *ingester) beginAttempt(e *earlyStopper, b curves.Batch, recorded []swe
 	}
 	rows, err := in.store.Rows(b.Ref.Sweep, []int64{b.Ref.Index})
 	if err == nil && rows[0] != nil {
-		e.resumeCurve(rows[0], b, e.countValues(recorded))
+		e.resumeCurve(rows[0], b, e.countObjectiveValues(recorded))
 	}
 	return err
 }
 
-// onTarget compares new points of a trial with the target. known is false if they change nothing: a worse value does not undo a better one.
-func (e *earlyStopper) onTarget(points []sweeps.Point) (reached, known bool) {
+// reachesTarget compares new points of a trial with the target. known is false if they change nothing: a worse value does not undo a better one.
+func (e *earlyStopper) reachesTarget(points []sweeps.Point) (reached, known bool) {
 	if e.target == nil {
 		return false, false
 	}

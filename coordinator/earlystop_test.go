@@ -36,8 +36,8 @@ func TestValuesThatCountForEarlyStopping(t *testing.T) {
 		{"a result may reach the target", []sweeps.Point{loss(1, 5), loss(2, 5), loss(3, 5), {Metric: "loss", Step: 4, Value: 0.1, Result: true}}, 3, false, true},
 	} {
 		e := stopperOf()
-		enough, _ := e.onTarget(c.points)
-		if stop := e.judge(0, c.points); e.pruner.Reported(0) != c.counted || (stop != "") != c.stop || enough != c.enough {
+		enough, _ := e.reachesTarget(c.points)
+		if stop := e.feedPruner(0, c.points); e.pruner.Reported(0) != c.counted || (stop != "") != c.stop || enough != c.enough {
 			t.Errorf("%s: %d values count, the reason to stop is %q, and the target is reached: %t", c.name, e.pruner.Reported(0), stop, enough)
 		}
 	}

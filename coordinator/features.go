@@ -11,11 +11,11 @@ import (
 // pinnedTrials is how many trials are compared with a sweep's plan to tell which release started it.
 const pinnedTrials = 1000
 
-// pinAll applies [spec.Pin] to the stored sweeps, including those that have ended, because they may be resumed.
-func (c *Coordinator) pinAll(list []*sweeps.Sweep) error {
+// pinAllFeatures applies [spec.Pin] to the stored sweeps, including those that have ended, because they may be resumed.
+func (c *Coordinator) pinAllFeatures(list []*sweeps.Sweep) error {
 	var changes dispatch.Changes
 	for _, sw := range list {
-		changed, err := c.pin(sw, func() (first []*sweeps.Trial, err error) {
+		changed, err := c.pinFeatures(sw, func() (first []*sweeps.Trial, err error) {
 			err = c.store.Trials(sw.ID, 0, func(t *sweeps.Trial) bool {
 				first = append(first, t)
 				return len(first) < pinnedTrials
@@ -38,8 +38,8 @@ func (c *Coordinator) pinAll(list []*sweeps.Sweep) error {
 	return nil
 }
 
-// pin applies [spec.Pin] to a record in place.
-func (c *Coordinator) pin(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (changed bool, err error) {
+// pinFeatures applies [spec.Pin] to a record in place.
+func (c *Coordinator) pinFeatures(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (changed bool, err error) {
 	pinned, ignored, err := spec.Pin(sw, trials)
 	if err != nil {
 		return false, fmt.Errorf("load the trials of sweep %q: %w", sw.Name, err)
@@ -52,6 +52,6 @@ func (c *Coordinator) pin(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, erro
 			"sweep", sw.Name, "keys", sweeps.JoinFeatures(ignored))
 	}
 	*sw = *pinned
-	c.invalidate(sw.ID, featuresPinned)
+	c.invalidateCaches(sw.ID, featuresPinned)
 	return true, nil
 }

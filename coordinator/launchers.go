@@ -13,8 +13,8 @@ import (
 
 // launcherReports holds the latest report of each launcher. Launchers repeat their reports, so these are not stored on disk.
 type launcherReports struct {
-	mu  sync.Mutex
-	all map[string]launcherReport
+	mu         sync.Mutex
+	byLauncher map[string]launcherReport
 }
 
 type launcherReport struct {
@@ -30,18 +30,18 @@ func (c *Coordinator) ReportLauncher(r sweeps.LauncherReport) {
 func (l *launcherReports) put(r sweeps.LauncherReport, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.all == nil {
-		l.all = map[string]launcherReport{}
+	if l.byLauncher == nil {
+		l.byLauncher = map[string]launcherReport{}
 	}
-	l.all[r.Launcher] = launcherReport{r.Sweeps, now.Add(r.Life)}
-	maps.DeleteFunc(l.all, func(_ string, r launcherReport) bool { return !now.Before(r.expires) })
+	l.byLauncher[r.Launcher] = launcherReport{r.Sweeps, now.Add(r.Life)}
+	maps.DeleteFunc(l.byLauncher, func(_ string, r launcherReport) bool { return !now.Before(r.expires) })
 }
 
-// status returns what launchers currently report about a sweep.
-func (l *launcherReports) status(sw *sweeps.Sweep, onlyNotable bool, now time.Time) (lines []string) {
+// statusLines returns what launchers currently report about a sweep.
+func (l *launcherReports) statusLines(sw *sweeps.Sweep, onlyNotable bool, now time.Time) (lines []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, r := range l.all {
+	for _, r := range l.byLauncher {
 		if s := r.sweeps[sw.Name]; s.Text != "" && sw.State == sweeps.SweepRunning && now.Before(r.expires) && (s.Notable || !onlyNotable) {
 			lines = append(lines, s.Text)
 		}
@@ -50,18 +50,18 @@ func (l *launcherReports) status(sw *sweeps.Sweep, onlyNotable bool, now time.Ti
 	return lines
 }
 
-// withoutGPUs reports whether a launcher has submitted jobs without GPUs for a sweep that does not mention them.
-func (l *launcherReports) withoutGPUs(sw *sweeps.Sweep) bool {
+// hasJobsWithoutGPUs reports whether a launcher has submitted jobs without GPUs for a sweep that does not mention them.
+func (l *launcherReports) hasJobsWithoutGPUs(sw *sweeps.Sweep) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.ContainsFunc(slices.Collect(maps.Values(l.all)), func(r launcherReport) bool { return r.sweeps[sw.Name].NoGPU })
+	return slices.ContainsFunc(slices.Collect(maps.Values(l.byLauncher)), func(r launcherReport) bool { return r.sweeps[sw.Name].NoGPU })
 }
 
-// active reports whether any launcher has a current report.
-func (l *launcherReports) active(now time.Time) bool {
+// hasActive reports whether any launcher has a current report.
+func (l *launcherReports) hasActive(now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, r := range l.all {
+	for _, r := range l.byLauncher {
 		if now.Before(r.expires) {
 			return true
 		}
@@ -71,8 +71,8 @@ func (l *launcherReports) active(now time.Time) bool {
 
 // withLaunchStatus puts the launchers' reports before the explanation of a waiting trial, and drops the advice to start a worker by hand.
 func (c *Coordinator) withLaunchStatus(sw *sweeps.Sweep, why []string) []string {
-	lines := c.launchers.status(sw, false, c.cfg.Now())
-	if !c.launchers.active(c.cfg.Now()) || len(why) == 0 {
+	lines := c.launchers.statusLines(sw, false, c.cfg.Now())
+	if !c.launchers.hasActive(c.cfg.Now()) || len(why) == 0 {
 		return why
 	}
 	for _, sentence := range why {

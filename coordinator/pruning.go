@@ -14,19 +14,19 @@ import (
 // judgedCurve describes the curve that a pruner has of a trial. That is the curve of the attempt that came furthest: until a resumed
 // attempt catches up, other trials are compared with the values from before the interruption.
 type judgedCurve struct {
-	attempt int
-	values  int // of the objective
-	judged  int // values up to this number get no verdict
-	decided sweeps.Pruning
+	attempt      int
+	values       int // of the objective
+	judgedValues int // values up to this number get no verdict
+	decision     sweeps.Pruning
 }
 
-func (e *earlyStopper) isValue(p sweeps.Point) bool {
+func (e *earlyStopper) isObjectiveValue(p sweeps.Point) bool {
 	return p.Metric == e.file.Objective.Name && !p.Partial
 }
 
-func (e *earlyStopper) countValues(points []sweeps.Point) (n int) {
+func (e *earlyStopper) countObjectiveValues(points []sweeps.Point) (n int) {
 	for _, p := range points {
-		if e.isValue(p) {
+		if e.isObjectiveValue(p) {
 			n++
 		}
 	}
@@ -43,7 +43,7 @@ func (e *earlyStopper) beginCurve(t *sweeps.Trial, curve *judgedCurve) {
 		parent = e.curves[t.Lineage.Parent]
 	}
 	if parent != nil {
-		curve.judged = max(curve.judged, parent.values)
+		curve.judgedValues = max(curve.judgedValues, parent.values)
 	}
 	e.curves[t.Index] = curve
 	entrant := e.file.Entrant(t.Index, t.Params, t.Origin.Kind)
@@ -53,7 +53,7 @@ func (e *earlyStopper) beginCurve(t *sweeps.Trial, curve *judgedCurve) {
 		}
 	}
 	e.pruner.Begin(t.Index, entrant)
-	e.pruner.Recall(t.Index, curve.decided)
+	e.pruner.Recall(t.Index, curve.decision)
 }
 
 // mayHaveCaughtUp reports whether an attempt that was behind an earlier one may no longer be. before and now count its values. Its
@@ -66,15 +66,15 @@ func (e *earlyStopper) mayHaveCaughtUp(ref sweeps.AttemptRef, before, now int) b
 // resumeCurve prepares the pruner for all recorded values of a batch's attempt, unless an earlier attempt came further.
 func (e *earlyStopper) resumeCurve(t *sweeps.Trial, b curves.Batch, values int) {
 	old := e.curves[t.Index]
-	curve := &judgedCurve{attempt: b.Ref.Attempt, decided: t.Pruning}
+	curve := &judgedCurve{attempt: b.Ref.Attempt, decision: t.Pruning}
 	switch {
 	case old == nil || old.attempt <= t.FreshAfter: // a rerun is a new training run
 	case old.attempt != b.Ref.Attempt && values < old.values:
 		return
 	case old.attempt == b.Ref.Attempt && slices.ContainsFunc(b.Points, func(p sweeps.Point) bool { return p.Anew && p.Metric == e.file.Objective.Name }):
-		curve.decided = old.decided
+		curve.decision = old.decision
 	default:
-		curve.judged, curve.decided = old.values, old.decided
+		curve.judgedValues, curve.decision = old.values, old.decision
 	}
 	e.beginCurve(t, curve)
 }
@@ -105,15 +105,15 @@ func (in *ingester) restoreCurve(e *earlyStopper, t *sweeps.Trial) error {
 				continue
 			}
 		}
-		if n := e.countValues(points); curve == nil || n >= curve.judged {
-			curve, furthest = &judgedCurve{attempt: ref.Attempt, judged: n, decided: t.Pruning}, points
+		if n := e.countObjectiveValues(points); curve == nil || n >= curve.judgedValues {
+			curve, furthest = &judgedCurve{attempt: ref.Attempt, judgedValues: n, decision: t.Pruning}, points
 		}
 	}
 	if curve == nil {
 		return nil
 	}
 	e.beginCurve(t, curve)
-	e.judge(t.Index, furthest)
+	e.feedPruner(t.Index, furthest)
 	if t.State.Terminal() {
 		e.pruner.End(t.Index, isComplete(t))
 	}
@@ -148,46 +148,46 @@ func (in *ingester) prune(e *earlyStopper, ref sweeps.AttemptRef, points []sweep
 	if curve == nil {
 		return ""
 	}
-	if before := curve.decided; curve.attempt == ref.Attempt {
-		if e.judge(ref.Index, points); curve.decided != before {
-			in.hooks.enqueue(dispatch.Judged{Ref: ref, Pruning: curve.decided})
+	if before := curve.decision; curve.attempt == ref.Attempt {
+		if e.feedPruner(ref.Index, points); curve.decision != before {
+			in.hooks.enqueue(dispatch.Judged{Ref: ref, Pruning: curve.decision})
 		}
 	}
 	if e.pruner.AtEnd(ref.Index) {
 		return ""
 	}
-	return curve.decided.Stop
+	return curve.decision.Stop
 }
 
-// judge adds points to a trial's curve, and returns the reason to stop the trial, if any. The first value that meets the rule decides,
+// feedPruner adds points to a trial's curve, and returns the reason to stop the trial, if any. The first value that meets the rule decides,
 // unless the trial has meanwhile finished its training.
-func (e *earlyStopper) judge(trial int64, points []sweeps.Point) string {
+func (e *earlyStopper) feedPruner(trial int64, points []sweeps.Point) string {
 	curve, goal := e.curves[trial], e.file.Objective.Goal
 	for _, p := range points { // first, because a line may have them after the objective
-		if slices.Contains(e.others, p.Metric) {
+		if slices.Contains(e.otherMetrics, p.Metric) {
 			e.pruner.Note(trial, p)
 		}
 	}
 	stop, values := "", 0
 	for _, p := range points {
-		if !e.isValue(p) {
+		if !e.isObjectiveValue(p) {
 			continue
 		}
 		if p.Anew && curve.values > 0 { // a better source of the metric was found: values read before do not count
 			stop = ""
 			curve.values = 0
-			curve.judged = 0
+			curve.judgedValues = 0
 		}
 		p.Value = goal.Cost(p.Value)
 		curve.values++
-		if curve.values <= curve.judged || stop != "" || curve.decided.Stop != "" {
+		if curve.values <= curve.judgedValues || stop != "" || curve.decision.Stop != "" {
 			e.pruner.Restore(trial, p)
 		} else if v := e.pruner.Report(trial, p); v.Stop {
 			stop, values = v.Why(goal), e.pruner.Reported(trial)
 		}
 	}
 	if stop != "" && !e.pruner.AtEnd(trial) {
-		curve.decided.Stop, curve.decided.Values = stop, values
+		curve.decision.Stop, curve.decision.Values = stop, values
 	}
-	return curve.decided.Stop
+	return curve.decision.Stop
 }

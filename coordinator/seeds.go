@@ -24,30 +24,30 @@ func (c *Coordinator) AddSeeds(ctx context.Context, nameOrID string, request swe
 				return nil, err
 			}
 		}
-		trials, err := c.rows(sw.ID)
+		trials, err := c.readAllTrials(sw.ID)
 		if err != nil {
 			return nil, err
 		}
 		request.DefaultSeed = cmp.Or(request.DefaultSeed, sw.Code.Seed)
-		list, err := analysis.AddSeeds(l.spec, c.asRows(l.spec, trials), request)
+		list, err := analysis.AddSeeds(l.spec, c.toResultRows(l.spec, trials), request)
 		if err != nil {
 			return nil, err
 		}
 		if len(list) == 0 {
 			return nil, fmt.Errorf("%w: each selected configuration of sweep %q has %d seeds already", sweeps.ErrInvalid, sw.Name, request.Total)
 		}
-		return l.repetitions(sw.Next, list)
+		return l.planRepetitions(sw.Next, list)
 	})
 }
 
 // SetSeedName chooses the option or config key that gets a sweep's added seeds. It fails if trials have had their seeds elsewhere,
 // because a rerun would then change their results.
 func (c *Coordinator) SetSeedName(ctx context.Context, nameOrID, name, defaultSeed string) (*sweeps.SweepStatus, error) {
-	sw, err := c.find(nameOrID)
+	sw, err := c.findSweep(nameOrID)
 	if err != nil {
 		return nil, err
 	}
-	trials, err := c.rows(sw.ID)
+	trials, err := c.readAllTrials(sw.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -62,15 +62,15 @@ func (c *Coordinator) SetSeedName(ctx context.Context, nameOrID, name, defaultSe
 	event := func(sw *sweeps.Sweep) dispatch.Event {
 		return dispatch.SetSeedName{Sweep: sw, Name: name, Default: defaultSeed}
 	}
-	if _, err := c.revise(ctx, sw, event); err != nil {
+	if _, err := c.applyWithCurrentRecord(ctx, sw, event); err != nil {
 		return nil, err
 	}
 	c.specs.Forget(sw.ID)
 	return c.Sweep(string(sw.ID))
 }
 
-// repetitions returns the trials with added seeds, from an index on.
-func (ps *parsedSpec) repetitions(index int64, list []spec.Repetition) (trials []*sweeps.Trial, err error) {
+// planRepetitions returns the trials with added seeds, from an index on.
+func (ps *parsedSpec) planRepetitions(index int64, list []spec.Repetition) (trials []*sweeps.Trial, err error) {
 	for i, r := range list {
 		planned, err := ps.plan.Repeat(index+int64(i), r)
 		if err != nil {
@@ -81,7 +81,7 @@ func (ps *parsedSpec) repetitions(index int64, list []spec.Repetition) (trials [
 	return trials, nil
 }
 
-func (c *Coordinator) asRows(file *spec.Spec, trials []*sweeps.Trial) []results.Row {
+func (c *Coordinator) toResultRows(file *spec.Spec, trials []*sweeps.Trial) []results.Row {
 	rows := make([]results.Row, len(trials))
 	objectives, now := results.ObjectivesOf(file), c.cfg.Now()
 	for i, t := range trials {

@@ -16,7 +16,7 @@ import (
 // Settle adds the key settle to the file of a sweep, and starts the first round if the sweep has ended. A zero field of the options
 // keeps the file's value, or else the default.
 func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.Settle) (*sweeps.SweepStatus, error) {
-	sw, err := c.find(nameOrID)
+	sw, err := c.findSweep(nameOrID)
 	if err != nil {
 		return nil, err
 	}
@@ -42,8 +42,8 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 			return nil, err
 		}
 	}
-	c.reruns.Lock()
-	defer c.reruns.Unlock()
+	c.rerunMu.Lock()
+	defer c.rerunMu.Unlock()
 	if err := c.resumeSettling(ctx, sw.ID); err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 // resumeSettling starts the next round of a sweep that has ended, if it needs one. The dispatcher asks for the rounds of any other
 // sweep. The caller holds c.reruns.
 func (c *Coordinator) resumeSettling(ctx context.Context, id sweeps.SweepID) error {
-	sw, err := c.find(string(id))
+	sw, err := c.findSweep(string(id))
 	if err != nil {
 		return err
 	}
@@ -62,19 +62,19 @@ func (c *Coordinator) resumeSettling(ctx context.Context, id sweeps.SweepID) err
 		if err != nil {
 			return err
 		}
-		trials, err := c.rows(id)
+		trials, err := c.readAllTrials(id)
 		if err != nil {
 			return err
 		}
-		round, err := c.round(l, sw.Next, trials)
+		round, err := c.planSettleRound(l, sw.Next, trials)
 		if err != nil || len(round) == 0 {
 			return err
 		}
-		if err := c.apply(ctx, dispatch.Rerun{Submit: dispatch.Submit{Sweep: sw, Plan: l.plan, Policy: l.policy()}, Further: round}); err != nil {
+		if err := c.applyEvent(ctx, dispatch.Rerun{Submit: dispatch.Submit{Sweep: sw, Plan: l.plan, Policy: l.policy()}, Further: round}); err != nil {
 			return err
 		}
 	}
-	return c.wake(ctx, sw)
+	return c.wakeDormantSweep(ctx, sw)
 }
 
 // displacesGrid reports whether a trial that is added at an index would take the place of a configuration of a grid.
@@ -82,24 +82,24 @@ func (ps *parsedSpec) displacesGrid(index int64) bool {
 	return ps.spec.Method == spec.Grid && ps.plan.Displaces(index)
 }
 
-// round computes the trials of the next round, from an index on.
-func (c *Coordinator) round(l *parsedSpec, index int64, trials []*sweeps.Trial) ([]*sweeps.Trial, error) {
+// planSettleRound computes the trials of the next round, from an index on.
+func (c *Coordinator) planSettleRound(l *parsedSpec, index int64, trials []*sweeps.Trial) ([]*sweeps.Trial, error) {
 	if l.displacesGrid(index) { // the sweep was canceled, and only some of its trials were rerun
 		return nil, nil
 	}
 	if slices.ContainsFunc(trials, l.spec.ReplacedSeed) {
 		return nil, fmt.Errorf("%w: the trials choose their own seed; hint: let them use the parameter seed that swath passes", sweeps.ErrConflict)
 	}
-	return l.repetitions(index, analysis.NextRound(l.spec, c.asRows(l.spec, trials)))
+	return l.planRepetitions(index, analysis.NextRound(l.spec, c.toResultRows(l.spec, trials)))
 }
 
-// answerRound answers a NextRound effect of the dispatcher, outside the loop.
-func (c *Coordinator) answerRound(ctx context.Context, q dispatch.NextRound) {
+// answerSettleRound answers a NextRound effect of the dispatcher, outside the loop.
+func (c *Coordinator) answerSettleRound(ctx context.Context, q dispatch.NextRound) {
 	for {
 		var trials []*sweeps.Trial
 		sw, err := c.store.Sweep(string(q.Sweep))
 		if err == nil {
-			trials, err = c.trialCache.trials(q.Sweep, c.rows)
+			trials, err = c.trialCache.trials(q.Sweep, c.readAllTrials)
 		}
 		if isNotFound(err) {
 			return // the sweep was removed
@@ -108,16 +108,16 @@ func (c *Coordinator) answerRound(ctx context.Context, q dispatch.NextRound) {
 			answer := dispatch.Round{Sweep: q.Sweep, Question: q.Question}
 			l, err := c.specs.get(sw)
 			if err == nil {
-				answer.Trials, err = c.round(l, q.Index, trials)
+				answer.Trials, err = c.planSettleRound(l, q.Index, trials)
 			}
 			if err != nil {
 				answer.Reason = "settling failed: " + err.Error()
 			}
-			c.enqueue(answer)
+			c.enqueueEvent(answer)
 			return
 		}
 		c.cfg.Log.Error("cannot read the trials of a sweep that settles; retrying", "sweep", q.Sweep, "err", err)
-		if pause(ctx, retryLookup); ctx.Err() != nil {
+		if sleep(ctx, lookupRetryDelay); ctx.Err() != nil {
 			return
 		}
 	}

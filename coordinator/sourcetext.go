@@ -8,15 +8,15 @@ import (
 	"swath/sweeps"
 )
 
-// textKey identifies a [sweeps.SourceText].
-type textKey struct {
+// sourceTextKey identifies a [sweeps.SourceText].
+type sourceTextKey struct {
 	sweep sweeps.SweepID
 	id    string
 }
 
 // SourceText returns the source text that a sweep was last sent; the zero value if it stores none.
 func (c *Coordinator) SourceText(nameOrID string) (sweeps.SourceText, error) {
-	sw, err := c.find(nameOrID)
+	sw, err := c.findSweep(nameOrID)
 	if err != nil {
 		return sweeps.SourceText{}, err
 	}
@@ -25,25 +25,25 @@ func (c *Coordinator) SourceText(nameOrID string) (sweeps.SourceText, error) {
 
 // Sources returns a record of a sweep without its text. If the record is missing, it has no files, and is partial.
 func (c *Coordinator) Sources(sweep sweeps.SweepID, id string) (*sweeps.SourceText, error) {
-	if known, has := c.sourceLists.Get(textKey{sweep, id}); has {
+	if known, has := c.sourceLists.Get(sourceTextKey{sweep, id}); has {
 		return known, nil
 	}
 	text, err := c.store.SourceText(sweep, id)
 	if err != nil || text.IsZero() {
 		return &sweeps.SourceText{ID: id, Partial: true}, err
 	}
-	return c.announceSources(sweep, text), nil
+	return c.cacheSourceList(sweep, text), nil
 }
 
-// announceSources makes a record available to workers. A new sweep may get its first trial before the record can be stored.
-func (c *Coordinator) announceSources(sweep sweeps.SweepID, text sweeps.SourceText) *sweeps.SourceText {
+// cacheSourceList makes a record available to workers. A new sweep may get its first trial before the record can be stored.
+func (c *Coordinator) cacheSourceList(sweep sweeps.SweepID, text sweeps.SourceText) *sweeps.SourceText {
 	list := text.WithoutText()
-	c.sourceLists.Put(textKey{sweep, text.ID}, &list)
+	c.sourceLists.Put(sourceTextKey{sweep, text.ID}, &list)
 	return &list
 }
 
-// keepSourceText stores a record. No trial needs its text, so a failure does not fail the request.
-func (c *Coordinator) keepSourceText(id sweeps.SweepID, text sweeps.SourceText) {
+// storeSourceText stores a record. No trial needs its text, so a failure does not fail the request.
+func (c *Coordinator) storeSourceText(id sweeps.SweepID, text sweeps.SourceText) {
 	if text.IsZero() {
 		return
 	}

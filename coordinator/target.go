@@ -13,14 +13,14 @@ import (
 // targetChecker closes the sweeps whose target only a ranking can decide. A ranking reads all trials, so it runs beside the event loop. The
 // dispatcher decides the other targets; see [spec.Spec.LiveTarget].
 type targetChecker struct {
-	log           *slog.Logger
-	store         Store
-	specs         *specCache
-	targetReached func(*sweeps.Sweep, *spec.Spec) (why string, err error)
-	enqueue       func(dispatch.Event)
+	log                 *slog.Logger
+	store               Store
+	specs               *specCache
+	targetReachedReason func(*sweeps.Sweep, *spec.Spec) (why string, err error)
+	enqueue             func(dispatch.Event)
 
-	pending sync.Map // the ids of the sweeps that may have reached their targets
-	wake    chan struct{}
+	pendingSweeps sync.Map // the ids of the sweeps that may have reached their targets
+	wake          chan struct{}
 }
 
 // run checks targets until ctx is done.
@@ -35,14 +35,14 @@ func (tc *targetChecker) run(ctx context.Context) {
 	}
 }
 
-// committed remembers the changed sweeps that need a check.
-func (tc *targetChecker) committed(changes dispatch.Changes) {
+// onCommit remembers the changed sweeps that need a check.
+func (tc *targetChecker) onCommit(changes dispatch.Changes) {
 	for _, sw := range changes.Sweeps {
 		if sw.Closed || sw.State.Terminal() || sw.Counts.Finished == 0 {
 			continue
 		}
 		if l, err := tc.specs.get(sw); err == nil && l.spec.Target != nil && l.spec.LiveTarget() == nil {
-			tc.pending.Store(sw.ID, true)
+			tc.pendingSweeps.Store(sw.ID, true)
 			signal(tc.wake)
 		}
 	}
@@ -50,8 +50,8 @@ func (tc *targetChecker) committed(changes dispatch.Changes) {
 
 // checkPending closes the remembered sweeps that have reached their targets.
 func (tc *targetChecker) checkPending() {
-	for key := range tc.pending.Range {
-		tc.pending.Delete(key)
+	for key := range tc.pendingSweeps.Range {
+		tc.pendingSweeps.Delete(key)
 		id, _ := key.(sweeps.SweepID)
 		if err := tc.check(id); err != nil && !isNotFound(err) {
 			tc.log.Warn("cannot check whether a sweep has reached its target", "sweep", id, "err", err)
@@ -68,19 +68,19 @@ func (tc *targetChecker) check(id sweeps.SweepID) error {
 	if err != nil {
 		return err
 	}
-	why, err := tc.targetReached(sw, l.spec)
+	why, err := tc.targetReachedReason(sw, l.spec)
 	if why != "" {
 		tc.enqueue(dispatch.TargetReached{Sweep: id, Why: why})
 	}
 	return err
 }
 
-// targetReached returns why a sweep needs no more trials by a file, because it has reached the target. It is empty if it has not.
-func (c *Coordinator) targetReached(sw *sweeps.Sweep, file *spec.Spec) (why string, err error) {
+// targetReachedReason returns why a sweep needs no more trials by a file, because it has reached the target. It is empty if it has not.
+func (c *Coordinator) targetReachedReason(sw *sweeps.Sweep, file *spec.Spec) (why string, err error) {
 	if file.Target == nil {
 		return "", nil
 	}
-	ranking, err := c.rank(sw, file)
+	ranking, err := c.rankTrials(sw, file)
 	if err != nil {
 		return "", err
 	}

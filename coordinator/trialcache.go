@@ -18,22 +18,22 @@ type trialCache struct {
 
 // cachedTrials are the cached trials of a sweep, by index.
 type cachedTrials struct {
-	trials []*sweeps.Trial
-	read   bool
-	late   []*sweeps.Trial // trials committed while the others are being read
+	trials              []*sweeps.Trial
+	isLoaded            bool
+	committedDuringLoad []*sweeps.Trial // trials committed while the others are being read
 }
 
-// maxCached bounds how many sweeps are cached.
-const maxCached = 16
+// maxCachedSweeps bounds how many sweeps are cached.
+const maxCachedSweeps = 16
 
 // trials returns the trials of a sweep as they were last committed. It calls read if they are not cached.
 func (m *trialCache) trials(id sweeps.SweepID, read func(sweeps.SweepID) ([]*sweeps.Trial, error)) ([]*sweeps.Trial, error) {
 	m.mu.Lock()
-	if r := m.sweeps[id]; r != nil && r.read {
+	if r := m.sweeps[id]; r != nil && r.isLoaded {
 		defer m.mu.Unlock()
 		return slices.Clone(r.trials), nil
 	}
-	if m.sweeps == nil || len(m.sweeps) >= maxCached {
+	if m.sweeps == nil || len(m.sweeps) >= maxCachedSweeps {
 		m.sweeps = map[sweeps.SweepID]*cachedTrials{}
 	}
 	r := &cachedTrials{}
@@ -48,11 +48,11 @@ func (m *trialCache) trials(id sweeps.SweepID, read func(sweeps.SweepID) ([]*swe
 		}
 		return nil, err
 	}
-	r.trials, r.read = list, true
-	for _, t := range r.late {
+	r.trials, r.isLoaded = list, true
+	for _, t := range r.committedDuringLoad {
 		r.put(t)
 	}
-	r.late = nil
+	r.committedDuringLoad = nil
 	return slices.Clone(r.trials), nil
 }
 
@@ -66,8 +66,8 @@ func (r *cachedTrials) put(t *sweeps.Trial) {
 	}
 }
 
-// update takes account of committed changes.
-func (m *trialCache) update(changes dispatch.Changes) {
+// onCommit takes account of committed changes.
+func (m *trialCache) onCommit(changes dispatch.Changes) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(m.sweeps) == 0 {
@@ -79,10 +79,10 @@ func (m *trialCache) update(changes dispatch.Changes) {
 			continue
 		}
 		clone := *t // the dispatcher keeps changing its own copy
-		if r.read {
+		if r.isLoaded {
 			r.put(&clone)
 		} else {
-			r.late = append(r.late, &clone)
+			r.committedDuringLoad = append(r.committedDuringLoad, &clone)
 		}
 	}
 	for _, sw := range changes.Sweeps {
@@ -98,8 +98,8 @@ func (m *trialCache) update(changes dispatch.Changes) {
 	}
 }
 
-// forget empties the cache: after a failed commit the store may have changes that update never saw.
-func (m *trialCache) forget() {
+// clear empties the cache: after a failed commit the store may have changes that update never saw.
+func (m *trialCache) clear() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.sweeps = nil

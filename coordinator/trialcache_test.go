@@ -21,7 +21,7 @@ func TestMemory(t *testing.T) {
 		t.Helper()
 		list, err := m.trials("s", func(sweeps.SweepID) ([]*sweeps.Trial, error) {
 			reads++
-			m.update(dispatch.Changes{Trials: []*sweeps.Trial{trial(1, sweeps.TrialFinished), trial(2, sweeps.TrialRunning)}})
+			m.onCommit(dispatch.Changes{Trials: []*sweeps.Trial{trial(1, sweeps.TrialFinished), trial(2, sweeps.TrialRunning)}})
 			return []*sweeps.Trial{trial(0, sweeps.TrialFinished), trial(1, sweeps.TrialRunning)}, nil
 		})
 		var got strings.Builder
@@ -36,13 +36,13 @@ func TestMemory(t *testing.T) {
 		t.Error("a reading that failed is remembered")
 	}
 	want("0 finished, 1 finished, 2 running, ")
-	m.update(dispatch.Changes{Trials: []*sweeps.Trial{trial(2, sweeps.TrialFailed), trial(4, sweeps.TrialRunning)}})
+	m.onCommit(dispatch.Changes{Trials: []*sweeps.Trial{trial(2, sweeps.TrialFailed), trial(4, sweeps.TrialRunning)}})
 	want("0 finished, 1 finished, 2 failed, 4 running, ")
-	m.update(dispatch.Changes{Trials: []*sweeps.Trial{trial(3, sweeps.TrialRunning)}})
+	m.onCommit(dispatch.Changes{Trials: []*sweeps.Trial{trial(3, sweeps.TrialRunning)}})
 	want("0 finished, 1 finished, 2 failed, 3 running, 4 running, ")
 	if reads != 1 {
 		t.Errorf("read %d times", reads)
 	}
-	m.forget()
+	m.clear()
 	want("0 finished, 1 finished, 2 running, ")
 }

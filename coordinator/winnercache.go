@@ -24,7 +24,7 @@ type winnerCache struct {
 	memo.Lazy[sweeps.SweepID, winnerSet]
 }
 
-// ranker is the type of [Coordinator.rank].
+// ranker is the type of [Coordinator.rankTrials].
 type ranker func(sw *sweeps.Sweep, file *spec.Spec, include ...int64) (analysis.Ranking, error)
 
 // get returns the winners of a sweep by a file.

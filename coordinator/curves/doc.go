@@ -2,14 +2,14 @@
 //
 // # Vocabulary
 //
-//   - A series has the recorded points of one metric in one attempt. A result is the value of it that counts (counting.go).
+//   - A series has the recorded points of one metric in one attempt. A result is the value of it that counts (resultrule.go).
 //   - A listed metric is named in the sweep file, and workers record it. A derived metric is computed from those when it is read
-//     (derived.go). An unlisted metric is parsed here from the output, and is in no trial's record (unlisted.go). A [View] reads all three.
+//     (derivedmetrics.go). An unlisted metric is parsed here from the output, and is in no trial's record (unlistedmetrics.go). A [View] reads all three.
 //   - A training is an attempt together with those that it resumed or continued (lineage.go).
 //   - A final value is printed after the end of a curve, and is no point of it. A sweep's reading says whether it makes this distinction,
 //     which releases up to 59b84696 did not (finalvalues.go).
 //   - Parsing applies a sweep's rules to every line. A survey finds all metrics, but only samples frequent lines.
-//   - Marks are facts about an attempt's output, such as the place of its result's line, that are stored when it ends (marks.go).
+//   - Marks are facts about an attempt's output, such as the place of its result's line, that are stored when it ends (outputmarks.go).
 //   - An excerpt has only the two ends of each stream of an output (excerpt.go).
 //
 // # Rules

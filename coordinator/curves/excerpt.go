@@ -22,8 +22,8 @@ const (
 // gap is the middle of a stream, which an excerpt omits.
 type gap struct{ offset, size int64 }
 
-// isCut reports whether the output is an excerpt that omits something.
-func (o *recordedOutput) isCut() bool { return o.gaps != [2]gap{} }
+// isTruncated reports whether the output is an excerpt that omits something.
+func (o *recordedOutput) isTruncated() bool { return o.gaps != [2]gap{} }
 
 // tails returns the part of each stream after its gap, in which no line is missing.
 func (o *recordedOutput) tails() *recordedOutput {
@@ -55,7 +55,7 @@ func (c *Curves) readExcerpt(ref sweeps.AttemptRef, limit int64) (*recordedOutpu
 			o.gaps[i] = gap{offset: int64(len(head)), size: sizes[i] - int64(len(head)+len(tail))}
 		}
 		o.text[i] = slices.Concat(head, tail)
-		o.omits[i] = sweeps.JoinShortened(o.text[i])
+		o.omissions[i] = sweeps.JoinShortened(o.text[i])
 	}
 	return &o, nil
 }

@@ -116,7 +116,7 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.O
 		}
 		trial.Index, trial.Recorded = t.Index, recorded
 		trial.Legacy = isLegacy
-		if trial.Restarts, err = c.restarts(t.Latest(), metric.Name); err != nil {
+		if trial.Restarts, err = c.curveRestarts(t.Latest(), metric.Name); err != nil {
 			return nil, err
 		}
 		trials = append(trials, trial)
@@ -127,9 +127,9 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.O
 	return trials, nil
 }
 
-// restarts reports whether a second curve begins among the first values of a metric. Unlike the output that is read, the recorded
+// curveRestarts reports whether a second curve begins among the first values of a metric. Unlike the output that is read, the recorded
 // series has its middle, and lacks the epochs that were repeated after resuming.
-func (c *Checks) restarts(ref sweeps.AttemptRef, metric string) (found bool, err error) {
+func (c *Checks) curveRestarts(ref sweeps.AttemptRef, metric string) (found bool, err error) {
 	remaining, wentBack := 50_000, false
 	var previous sweeps.Point
 	err = c.Metrics.Read(ref, metric, func(p sweeps.Point) bool {
@@ -189,7 +189,7 @@ func (c *Checks) sampleFinished(sw *sweeps.Sweep) iter.Seq2[int64, error] {
 
 // outputOf returns the ends of a trial's streams. If the trial resumed or continued another one, its curve begins in the output of earlier attempts.
 func (c *Checks) outputOf(t *sweeps.Trial, file *spec.Spec) (objective.Trial, error) {
-	attempts, err := c.trainingOf(t, file)
+	attempts, err := c.trainingAttempts(t, file)
 	if err != nil {
 		return objective.Trial{}, err
 	}
@@ -202,16 +202,16 @@ func (c *Checks) outputOf(t *sweeps.Trial, file *spec.Spec) (objective.Trial, er
 			}
 		}
 	}
-	part, texts := partSize(streams), map[string]string{}
+	part, texts := excerptSize(streams), map[string]string{}
 	for _, s := range streams {
-		texts[s.name] += c.ends(s, part)
+		texts[s.name] += c.readHeadAndTail(s, part)
 	}
 	isCut := slices.ContainsFunc(streams, func(s outputStream) bool { return s.size > 2*part })
 	return objective.Trial{Text: texts["stdout"] + "\n" + texts["stderr"], IsCut: isCut}, nil
 }
 
-// trainingOf returns the attempts that may have printed a trial's curve, the earliest first.
-func (c *Checks) trainingOf(t *sweeps.Trial, file *spec.Spec) ([]sweeps.AttemptRef, error) {
+// trainingAttempts returns the attempts that may have printed a trial's curve, the earliest first.
+func (c *Checks) trainingAttempts(t *sweeps.Trial, file *spec.Spec) ([]sweeps.AttemptRef, error) {
 	latest := t.Latest()
 	mayHaveParent := t.Reused() || t.Lineage != nil || t.Origin.Kind != "" || file.Continue != ""
 	if t.Attempt == 1 && !mayHaveParent { // the usual case, for which Training would read the records again
@@ -226,14 +226,14 @@ func (c *Checks) trainingOf(t *sweeps.Trial, file *spec.Spec) ([]sweeps.AttemptR
 
 // outputStream is the stdout or the stderr of an attempt.
 type outputStream struct {
-	of   sweeps.AttemptRef
+	ref  sweeps.AttemptRef
 	name string
 	size int64
 }
 
-// partSize returns how many bytes are read at each end of the streams of a trial's attempts. Together, they cost no more than a single
+// excerptSize returns how many bytes are read at each end of the streams of a trial's attempts. Together, they cost no more than a single
 // attempt with two long streams.
-func partSize(streams []outputStream) int64 {
+func excerptSize(streams []outputStream) int64 {
 	const longest = 32 << 10
 	for part := int64(longest); ; part /= 2 {
 		var total int64
@@ -246,13 +246,13 @@ func partSize(streams []outputStream) int64 {
 	}
 }
 
-// ends returns the beginning and the end of a stream. The results of a training stand there.
-func (c *Checks) ends(s outputStream, part int64) string {
-	head, _ := c.Logs.Read(s.of, s.name, 0, int(part)) // output that cannot be read has no numbers
+// readHeadAndTail returns the beginning and the end of a stream. The results of a training stand there.
+func (c *Checks) readHeadAndTail(s outputStream, part int64) string {
+	head, _ := c.Logs.Read(s.ref, s.name, 0, int(part)) // output that cannot be read has no numbers
 	if s.size <= int64(len(head)) {
 		return string(head)
 	}
-	tail, _ := c.Logs.Read(s.of, s.name, max(int64(len(head)), s.size-part), int(part))
+	tail, _ := c.Logs.Read(s.ref, s.name, max(int64(len(head)), s.size-part), int(part))
 	if s.size > 2*part {
 		head = append(head, '\n')
 	}

@@ -56,7 +56,7 @@ type Checks struct {
 	searchWarnings memo.Cache[sweeps.SweepID, searchWarnings]
 	ambiguities    memo.Cache[sweeps.SweepID, objectiveAmbiguity]
 	inputs         memo.Cache[sweeps.SweepID, inputAmbiguity]
-	advice         memo.Cache[sweeps.SweepID, advised]
+	advice         memo.Cache[sweeps.SweepID, cachedGPUAdvice]
 	reports        memo.Cache[sweeps.AttemptRef, lastReport]
 }
 

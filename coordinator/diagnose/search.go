@@ -13,9 +13,9 @@ import (
 // searchWarnings say that early_terminate or warm_start does not do what the user expects. They follow from the sweep file and
 // the stored trials, so they are not stored themselves, and an edit that fixes the file removes them.
 type searchWarnings struct {
-	finished int64 // how many trials had finished
-	warm     []sweeps.Warning
-	stopping []sweeps.Warning
+	finishedTrials int64 // how many trials had finished
+	warmStart      []sweeps.Warning
+	earlyTerminate []sweeps.Warning
 }
 
 // Search returns the warnings about a sweep's early_terminate and warm_start.
@@ -26,18 +26,18 @@ func (c *Checks) Search(sw *sweeps.Sweep, file *spec.Spec, plan *spec.Plan) swee
 	var err error
 	known, cached := c.searchWarnings.Get(sw.ID)
 	if !cached && file.Method.Searches() {
-		known.warm, err = c.warmStartWarnings(sw, file, plan)
+		known.warmStart, err = c.warmStartWarnings(sw, file, plan)
 	}
-	if err == nil && file.EarlyStop != nil && known.finished != sw.Counts.Finished {
-		known.finished = sw.Counts.Finished
-		known.stopping, err = c.stoppingWarnings(sw, file)
+	if err == nil && file.EarlyStop != nil && known.finishedTrials != sw.Counts.Finished {
+		known.finishedTrials = sw.Counts.Finished
+		known.earlyTerminate, err = c.stoppingWarnings(sw, file)
 	}
 	if err != nil {
 		c.Log.Warn("cannot check early_terminate and warm_start", "sweep", sw.Name, "err", err)
 		return nil
 	}
 	c.searchWarnings.Put(sw.ID, known)
-	return slices.Concat(known.warm, known.stopping)
+	return slices.Concat(known.warmStart, known.earlyTerminate)
 }
 
 // warmStartWarnings warns of each sweep of warm_start whose results the search mostly cannot use.
@@ -91,7 +91,7 @@ func (c *Checks) stoppingWarnings(sw *sweeps.Sweep, file *spec.Spec) ([]sweeps.W
 		}
 		curves = append(curves, curve)
 	}
-	return slices.Concat(tooFewValues(file, curves), unevenSteps(file, curves)), nil
+	return slices.Concat(tooFewValuesWarnings(file, curves), unevenStepsWarnings(file, curves)), nil
 }
 
 // sampledCurve is a finished trial with its first values: up to one more than the early-stopping rule needs.
@@ -100,8 +100,8 @@ type sampledCurve struct {
 	points []sweeps.Point
 }
 
-// tooFewValues warns if no trial has any training left when the rule can first judge it.
-func tooFewValues(file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
+// tooFewValuesWarnings warns if no trial has any training left when the rule can first judge it.
+func tooFewValuesWarnings(file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
 	needs := file.EarlyStop.Needs()
 	if len(curves) == 0 || slices.ContainsFunc(curves, func(c sampledCurve) bool { return len(c.points) > needs || !c.trial.Outcome.OK() }) {
 		return nil
@@ -120,8 +120,8 @@ func tooFewValues(file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
 	}}
 }
 
-// unevenSteps warns if W&B's rule, which counts values, compares values of different steps.
-func unevenSteps(file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
+// unevenStepsWarnings warns if W&B's rule, which counts values, compares values of different steps.
+func unevenStepsWarnings(file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
 	if rule, is := file.EarlyStop.(search.Hyperband); !is || rule.ASHA {
 		return nil
 	}

@@ -15,21 +15,21 @@ import (
 const (
 	// minSilence and unusual decide when the status names a trial: it has been silent for minSilence, and unusual times as
 	// long as it took for a point so far.
-	minSilence = 5 * time.Minute
-	unusual    = 10
-	// minMute is how long a trial that has never reported a point must be silent.
-	minMute = 30 * time.Minute
+	minSilence    = 5 * time.Minute
+	silenceFactor = 10
+	// minSilenceWithoutPoints is how long a trial that has never reported a point must be silent.
+	minSilenceWithoutPoints = 30 * time.Minute
 )
 
 // lastReport is when a running trial last reported a point. All its points are read to find out.
 type lastReport struct {
-	points  int64 // how many there were
-	at      time.Time
-	checked time.Time
+	points    int64 // how many there were
+	at        time.Time
+	checkedAt time.Time
 }
 
-// lastReport returns when a running trial reported its last point, correct to half a minute; zero if it has none.
-func (c *Checks) lastReport(t *sweeps.Trial, now time.Time) (time.Time, error) {
+// lastReportTime returns when a running trial reported its last point, correct to half a minute; zero if it has none.
+func (c *Checks) lastReportTime(t *sweeps.Trial, now time.Time) (time.Time, error) {
 	points := int64(0)
 	for _, s := range t.Metrics {
 		points += s.Count
@@ -40,10 +40,10 @@ func (c *Checks) lastReport(t *sweeps.Trial, now time.Time) (time.Time, error) {
 		return time.Time{}, nil
 	case known && r.points == points:
 		return r.at, nil
-	case known && now.Sub(r.checked) < 30*time.Second:
+	case known && now.Sub(r.checkedAt) < 30*time.Second:
 		return now, nil
 	}
-	r = lastReport{points: points, checked: now}
+	r = lastReport{points: points, checkedAt: now}
 	err := c.Metrics.Read(t.Latest(), "", func(p sweeps.Point) bool {
 		if p.Time.After(r.at) {
 			r.at = p.Time
@@ -77,13 +77,13 @@ func (c *Checks) lastOutput(t *sweeps.Trial) (last lastOutput, err error) {
 	return last, nil
 }
 
-// lineOf reads the last line of the output.
-func (c *Checks) lineOf(t *sweeps.Trial, last lastOutput) (string, error) {
+// readLastLine reads the last line of the output.
+func (c *Checks) readLastLine(t *sweeps.Trial, last lastOutput) (string, error) {
 	if last.at.IsZero() {
 		return "", nil
 	}
-	const most = 4 << 10
-	end, err := c.Logs.Read(t.Latest(), last.stream, max(0, last.size-most), most)
+	const maxBytes = 4 << 10
+	end, err := c.Logs.Read(t.Latest(), last.stream, max(0, last.size-maxBytes), maxBytes)
 	if err != nil {
 		return "", fmt.Errorf("read the output of trial %s: %w", t.ID, err)
 	}
@@ -96,12 +96,12 @@ func (c *Checks) ExplainOutput(t *sweeps.Trial) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	line, err := c.lineOf(t, output)
+	line, err := c.readLastLine(t, output)
 	return explain.Output(t, c.Now(), output.at, line), err
 }
 
-// silent returns a remark on a running trial that may hang; empty for any other.
-func (c *Checks) silent(sw *sweeps.Sweep, t *sweeps.Trial) (string, error) {
+// describeSilence returns a remark on a running trial that may hang; empty for any other.
+func (c *Checks) describeSilence(sw *sweeps.Sweep, t *sweeps.Trial) (string, error) {
 	now := c.Now()
 	if t.Started.IsZero() || now.Sub(t.Started) < minSilence {
 		return "", nil
@@ -110,7 +110,7 @@ func (c *Checks) silent(sw *sweeps.Sweep, t *sweeps.Trial) (string, error) {
 	if err != nil || now.Sub(output.at) < minSilence {
 		return "", err
 	}
-	reported, err := c.lastReport(t, now)
+	reported, err := c.lastReportTime(t, now)
 	if err != nil {
 		return "", err
 	}
@@ -119,28 +119,28 @@ func (c *Checks) silent(sw *sweeps.Sweep, t *sweeps.Trial) (string, error) {
 	for _, s := range t.Metrics {
 		steps = max(steps, s.Count)
 	}
-	limit := minMute
+	limit := minSilenceWithoutPoints
 	if steps > 0 {
-		limit = max(minSilence, unusual*last.Sub(t.Started)/time.Duration(steps))
+		limit = max(minSilence, silenceFactor*last.Sub(t.Started)/time.Duration(steps))
 	}
 	if now.Sub(last) < limit {
 		return "", nil
 	}
-	line, err := c.lineOf(t, output)
+	line, err := c.readLastLine(t, output)
 	return explain.Silence(sw, t, now.Sub(last), line), err
 }
 
 // Silent describes some of the running trials that may hang.
 func (c *Checks) Silent(sw *sweeps.Sweep, running []*sweeps.Trial) (remarks []string) {
-	const most = 3
+	const maxRemarks = 3
 	for _, t := range running {
-		remark, err := c.silent(sw, t)
+		remark, err := c.describeSilence(sw, t)
 		if err != nil {
 			c.Log.Warn("cannot check whether a trial hangs", "sweep", sw.Name, "err", err)
 		}
 		if remark != "" {
 			remarks = append(remarks, remark)
-			if len(remarks) == most {
+			if len(remarks) == maxRemarks {
 				break
 			}
 		}

@@ -11,8 +11,8 @@ import (
 // as pending, with the last checkpoint of the trial before it. So trials that wait for another one
 // need no memory, whatever the size of the grid, and the checkpoint has an owner at every moment.
 
-// hasPrev reports whether the trial at an index continues from another one.
-func (sw *sweep) hasPrev(i int64) bool {
+// hasChainPredecessor reports whether the trial at an index continues from another one.
+func (sw *sweep) hasChainPredecessor(i int64) bool {
 	if !sw.policy.Chained {
 		return false
 	}
@@ -25,7 +25,7 @@ func (sw *sweep) hasPrev(i int64) bool {
 func (s *State) continueChain(now time.Time, sw *sweep, t *sweeps.Trial) {
 	for sw.policy.Chained && !t.Continued && t.State.Terminal() {
 		i, is := sw.plan.ChainNext(t.Index)
-		if !is || sw.Closed || sw.capped() {
+		if !is || sw.Closed || sw.reachedRunCap() {
 			return
 		}
 		t.Continued = true
@@ -41,8 +41,8 @@ func (s *State) continueChain(now time.Time, sw *sweep, t *sweeps.Trial) {
 			from.Attempt = 0
 			next.Checkpoints = []sweeps.Checkpoint{from}
 		}
-		sw.count()
-		s.move(sw, next, sweeps.TrialPending)
+		sw.countDispatched()
+		s.setTrialState(sw, next, sweeps.TrialPending)
 		sw.waiting.push(next)
 		return
 	}
@@ -55,24 +55,26 @@ func (s *State) failUnstarted(now time.Time, sw *sweep, i int64, p sweeps.Planne
 		ID:       p.ID, Params: p.Params, Ended: now,
 		Outcome: sweeps.Outcome{Class: sweeps.ClassSpec, ExitCode: -1, Message: err.Error()},
 	}
-	sw.count()
-	s.move(sw, t, sweeps.TrialFailed)
+	sw.countDispatched()
+	s.setTrialState(sw, t, sweeps.TrialFailed)
 	return t
 }
 
-// count counts a trial that gets its record without the cursor. The run cap may then exclude the
+// countDispatched counts a trial that gets its record without the cursor. The run cap may then exclude the
 // trial at the cursor.
-func (sw *sweep) count() {
+func (sw *sweep) countDispatched() {
 	sw.Dispatched++
-	if sw.capped() {
+	if sw.reachedRunCap() {
 		sw.head = nil
 	}
 }
 
-// capped reports whether the sweep has handed out all the trials that it may.
-func (sw *sweep) capped() bool { return sw.policy.RunCap > 0 && sw.Dispatched >= sw.policy.RunCap }
+// reachedRunCap reports whether the sweep has handed out all the trials that it may.
+func (sw *sweep) reachedRunCap() bool {
+	return sw.policy.RunCap > 0 && sw.Dispatched >= sw.policy.RunCap
+}
 
-// has reports whether the trial is in memory, running or waiting.
-func (sw *sweep) has(i int64) bool {
+// hasActiveTrial reports whether the trial is in memory, running or waiting.
+func (sw *sweep) hasActiveTrial(i int64) bool {
 	return sw.running[i] != nil || sw.waiting.find(i) != nil
 }

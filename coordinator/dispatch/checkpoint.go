@@ -13,7 +13,7 @@ import (
 // onCheckpointed records a checkpoint of a running trial. Later attempts resume only
 // from recorded checkpoints. A checkpoint of a superseded attempt is refused.
 func (s *State) onCheckpointed(now time.Time, e Checkpointed) error {
-	sw, t := s.live(e.Worker, e.Ref)
+	sw, t := s.findRunningAttempt(e.Worker, e.Ref)
 	if t == nil || t.Worker != e.Worker {
 		return fmt.Errorf("%w: a checkpoint of %s", sweeps.ErrFenced, e.Ref)
 	}
@@ -34,7 +34,7 @@ func (s *State) onCheckpointed(now time.Time, e Checkpointed) error {
 		}
 	}
 	// A record that is being written may share the slice.
-	t.Checkpoints = usable(t.Checkpoints)
+	t.Checkpoints = usableCheckpoints(t.Checkpoints)
 	if len(t.Checkpoints) > 0 && t.Checkpoints[0].Digest == c.Digest {
 		t.Checkpoints = t.Checkpoints[1:]
 	}
@@ -42,7 +42,7 @@ func (s *State) onCheckpointed(now time.Time, e Checkpointed) error {
 	sw.trimCheckpoints(t)
 	s.dirtyTrials[t.TrialKey] = t
 	if !e.Barred && !t.Assigned.Before(sw.policy.Measured) {
-		rank(sw.Sweep, sw.policy, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: c})
+		addToBestCheckpoints(sw.Sweep, sw.policy, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: c})
 	}
 	s.markDirty(sw)
 	return nil
@@ -62,7 +62,7 @@ type LateCheckpoint struct {
 func (LateCheckpoint) event() {}
 
 func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
-	sw, record, err := s.latest(e.Sweep, "checkpoint was uploaded")
+	sw, record, err := s.currentRecord(e.Sweep, "checkpoint was uploaded")
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
 	if c.Attempt > t.Attempt || c.Attempt <= t.FreshAfter || !t.IsNewest(c.Attempt, c.Step) {
 		return fmt.Errorf("%w: a checkpoint of attempt %d of trial %s", sweeps.ErrFenced, c.Attempt, t.TrialKey)
 	}
-	list := slices.DeleteFunc(usable(t.Checkpoints), func(old sweeps.Checkpoint) bool { return old.Digest == c.Digest })
+	list := slices.DeleteFunc(usableCheckpoints(t.Checkpoints), func(old sweeps.Checkpoint) bool { return old.Digest == c.Digest })
 	list = slices.Insert(list, 0, c)
 	if live != nil {
 		waits := t.State == sweeps.TrialPending
@@ -101,18 +101,18 @@ func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
 		if t.State == sweeps.TrialFinished {
 			keep = max(e.Policy.Retention.Last, 1)
 		}
-		s.remeasured = append(s.remeasured, Remeasured{Ref: refOf(t), Checkpoints: list[:min(len(list), keep)]})
+		s.trialUpdates = append(s.trialUpdates, Remeasured{Ref: latestAttemptRef(t), Checkpoints: list[:min(len(list), keep)]})
 	}
 	if !e.Barred && !t.Discarded() && !t.Assigned.Before(e.Policy.Measured) {
-		rank(record, e.Policy, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: c})
+		addToBestCheckpoints(record, e.Policy, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: c})
 	}
 	record.Warnings.Remove(t.Index, func(k sweeps.WarningKind) bool { return k == sweeps.WarnOutput })
 	s.dirtySweeps[record.ID] = record
 	return nil
 }
 
-// rank puts a checkpoint among the sweep's best, if it belongs there.
-func rank(sw *sweeps.Sweep, p Policy, c sweeps.KeptCheckpoint) {
+// addToBestCheckpoints puts a checkpoint among the sweep's best, if it belongs there.
+func addToBestCheckpoints(sw *sweeps.Sweep, p Policy, c sweeps.KeptCheckpoint) {
 	if p.Retention.Best == 0 || math.IsNaN(c.Value) || math.IsInf(c.Value, 0) {
 		return
 	}
@@ -137,8 +137,8 @@ func rank(sw *sweeps.Sweep, p Policy, c sweeps.KeptCheckpoint) {
 	sw.Best = best[:min(len(best), p.Retention.Best)]
 }
 
-// unrank removes a trial's checkpoint from the sweep's best.
-func unrank(sw *sweeps.Sweep, index int64) {
+// removeFromBestCheckpoints removes a trial's checkpoint from the sweep's best.
+func removeFromBestCheckpoints(sw *sweeps.Sweep, index int64) {
 	sw.Best = slices.DeleteFunc(slices.Clone(sw.Best), func(k sweeps.KeptCheckpoint) bool { return k.Index == index })
 }
 
@@ -157,9 +157,9 @@ func (sw *sweep) trimCheckpoints(t *sweeps.Trial) bool {
 	return len(kept) < before
 }
 
-// retain drops the checkpoints of an ended trial that nothing will resume from, unless
+// applyCheckpointRetention drops the checkpoints of an ended trial that nothing will resume from, unless
 // the sweep keeps them.
-func (s *State) retain(sw *sweep, t *sweeps.Trial) {
+func (s *State) applyCheckpointRetention(sw *sweep, t *sweeps.Trial) {
 	if !t.State.Terminal() {
 		return
 	}

@@ -12,9 +12,9 @@ import (
 // whyStartedOver ends the explanation of such a trial, which says that it resumes.
 const whyStartedOver = "; in the end, it trained from the beginning"
 
-// noteBeginning updates the record of a trial whose next attempt begins with the inherited checkpoint, or with none.
-func noteBeginning(t *sweeps.Trial) {
-	if resumesInherited(t) {
+// updateContinuationAtStart updates the record of a trial whose next attempt begins with the inherited checkpoint, or with none.
+func updateContinuationAtStart(t *sweeps.Trial) {
+	if resumesInheritedCheckpoint(t) {
 		if t.Origin.Kind == sweeps.OriginExtended {
 			t.Origin.Kind = sweeps.OriginContinued
 		}
@@ -51,12 +51,12 @@ func markStartedOver(t *sweeps.Trial) {
 	if t.Origin.Kind == sweeps.OriginContinued {
 		t.Origin.Kind = sweeps.OriginExtended
 	} else {
-		setResume(t, sweeps.ResumeSkipped)
+		setResumeState(t, sweeps.ResumeSkipped)
 	}
 }
 
-// needsInherited reports whether a trial cannot be trained from the beginning, because it is of a population, whose parameters have
+// needsInheritedCheckpoint reports whether a trial cannot be trained from the beginning, because it is of a population, whose parameters have
 // changed along the way.
-func needsInherited(t *sweeps.Trial) bool {
+func needsInheritedCheckpoint(t *sweeps.Trial) bool {
 	return t.Lineage != nil && t.Lineage.Resume == sweeps.ResumeUnchecked
 }

@@ -19,8 +19,8 @@ func TestFreshRerunDropsTheInheritedCheckpoint(t *testing.T) {
 		trial := &c.trial
 		trial.Attempt, trial.Checkpoints = 1, []sweeps.Checkpoint{{Digest: "own", Attempt: 1}, {Digest: "parent"}}
 		dropCheckpoints(trial)
-		noteBeginning(trial)
-		if resumesInherited(trial) != c.keeps || trial.BuildsOnParent() {
+		updateContinuationAtStart(trial)
+		if resumesInheritedCheckpoint(trial) != c.keeps || trial.BuildsOnParent() {
 			t.Errorf("%s: the trial is %+v", name, trial)
 		}
 	}

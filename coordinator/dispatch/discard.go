@@ -16,7 +16,7 @@ type Discard struct {
 func (Discard) event() {}
 
 func (s *State) onDiscard(e Discard) error {
-	sw, record, err := s.latest(e.Sweep, "trials were read")
+	sw, record, err := s.currentRecord(e.Sweep, "trials were read")
 	if err != nil {
 		return err
 	}
@@ -28,15 +28,15 @@ func (s *State) onDiscard(e Discard) error {
 		m.State = to
 		record.Counts.Add(from, 1, -1)
 		record.Counts.Add(to, 1, 1)
-		unrank(record, m.Ref.Index)
-		s.remeasured = append(s.remeasured, m)
+		removeFromBestCheckpoints(record, m.Ref.Index)
+		s.trialUpdates = append(s.trialUpdates, m)
 	}
 	for _, k := range e.Best {
-		rank(record, e.Policy, k)
+		addToBestCheckpoints(record, e.Policy, k)
 	}
 	s.dirtySweeps[record.ID] = record
 	if sw != nil {
-		s.renewProposal(sw) // the search may have learned from a result
+		s.invalidateProposal(sw) // the search may have learned from a result
 	}
 	return nil
 }

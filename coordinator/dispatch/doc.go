@@ -25,24 +25,24 @@
 //
 // Workers are never scanned one by one, because there may be thousands. Most sweeps share one request (resources and requires).
 // For each request, an index holds the set of workers that can satisfy it, so handling the end of a trial takes microseconds
-// (index.go).
+// (workerindex.go).
 //
 // Priorities apply in three places. The dispatcher serves the highest priority first. A worker starts its queued trial with the
 // highest priority first. And the dispatcher reserves workers for trials that cannot be queued, because they need a GPU or more
-// CPUs than the end of a running trial frees (reserve.go).
+// CPUs than the end of a running trial frees (reservations.go).
 //
-// Fair-share scheduling gives each free slot to the user who occupies the fewest (fair.go). A worker starts queued trials without
+// Fair-share scheduling gives each free slot to the user who occupies the fewest (fairshare.go). A worker starts queued trials without
 // asking, so while users compete, workers queue no trials unless all trials are very short. A trial that waits for its data lends
-// its slot to other trials (yield.go).
+// its slot to other trials (lentslots.go).
 //
 // GPUs are assigned here, device by device, and [Start] lists them. A trial that needs a GPU is therefore not prefetched, and a
 // fractional share never spans devices. Assignments are kept only in memory: a worker reports them when it connects. It also
 // reports which devices other users have left free ([Offer]), and returns a trial whose device was taken after the assignment.
 //
-// If the requests of a sweep's trials differ, they start in order (requests.go), and those that fit no worker are set aside (aside.go).
+// If the requests of a sweep's trials differ, they start in order (requests.go), and those that fit no worker are set aside (deferredtrials.go).
 // A GPU on which trials fail that finish on another one is taken out of service (gpuhealth.go, gpufaults.go).
 //
-// A multi-node trial has one attempt, which is assigned to all of its workers in one commit (machines.go). Start gives each
+// A multi-node trial has one attempt, which is assigned to all of its workers in one commit (multinode.go). Start gives each
 // worker its rank and the rendezvous address. The worker of rank 0 reports the trial; the others report only their output and
 // their end. The end on each machine is recorded. If it is the end of rank 0 or a failure, the other machines are told to stop.
 // The attempt has ended when it has ended on all machines, and only then can the trial be retried.

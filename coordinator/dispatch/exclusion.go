@@ -12,22 +12,22 @@ import (
 // They last until a user resumes the sweep or admits the worker, or until the sweep runs again after it has ended.
 
 // excludes reports whether the worker gets no trials of the sweep.
-func (sw *sweep) excludes(w *worker) bool { return sw.exclusionOf(w) >= 0 }
+func (sw *sweep) excludes(w *worker) bool { return sw.exclusionIndex(w) >= 0 }
 
-func (sw *sweep) exclusionOf(w *worker) int {
+func (sw *sweep) exclusionIndex(w *worker) int {
 	return slices.IndexFunc(sw.Exclusions, func(x sweeps.Exclusion) bool { return x.Worker == w.ID })
 }
 
-// exclude gives the worker no more trials of the sweep, and runs the trials of its streak again.
-func (s *State) exclude(now time.Time, sw *sweep, w *worker) {
+// excludeWorker gives the worker no more trials of the sweep, and runs the trials of its streak again.
+func (s *State) excludeWorker(now time.Time, sw *sweep, w *worker) {
 	st := sw.streaks[w]
-	sw.Exclusions = append(slices.Clip(sw.Exclusions), sweeps.Exclusion{Worker: w.ID, Name: w.Name, Failures: st.length, Error: st.last})
+	sw.Exclusions = append(slices.Clip(sw.Exclusions), sweeps.Exclusion{Worker: w.ID, Name: w.Name, Failures: st.length, Error: st.lastError})
 	s.markDirty(sw)
-	s.recallQueued(w, func(q *queued) bool { return q.trial.Sweep == sw.ID })
+	s.recallQueued(w, func(q *queuedTrial) bool { return q.trial.Sweep == sw.ID })
 	for _, t := range st.trials {
-		s.uncharge(now, sw, w, t)
+		s.refundRetry(now, sw, w, t)
 	}
-	sw.clear(w)
+	sw.clearStreak(w)
 }
 
 // excludeWithoutFiles gives no more trials of the sweep to a worker that cannot get its code or data. This says nothing about the
@@ -38,19 +38,19 @@ func (s *State) excludeWithoutFiles(sw *sweep, w *worker, why string) {
 	}
 	sw.Exclusions = append(slices.Clip(sw.Exclusions), sweeps.Exclusion{Worker: w.ID, Name: w.Name, Error: why, NoFiles: true})
 	s.markDirty(sw)
-	s.recallQueued(w, func(q *queued) bool { return q.trial.Sweep == sw.ID })
-	sw.clear(w)
+	s.recallQueued(w, func(q *queuedTrial) bool { return q.trial.Sweep == sw.ID })
+	sw.clearStreak(w)
 }
 
-// recheckFiles lets a worker that connects try again the sweeps whose files it lacked. It may have another directory now.
-func (s *State) recheckFiles(w *worker) {
-	for _, sw := range s.order {
-		s.readmit(sw, func(x sweeps.Exclusion) bool { return x.NoFiles && x.Worker == w.ID })
+// liftMissingFileExclusions lets a worker that connects try again the sweeps whose files it lacked. It may have another directory now.
+func (s *State) liftMissingFileExclusions(w *worker) {
+	for _, sw := range s.sweepOrder {
+		s.liftExclusions(sw, func(x sweeps.Exclusion) bool { return x.NoFiles && x.Worker == w.ID })
 	}
 }
 
-// readmit lifts some of a sweep's exclusions.
-func (s *State) readmit(sw *sweep, which func(sweeps.Exclusion) bool) {
+// liftExclusions lifts some of a sweep's exclusions.
+func (s *State) liftExclusions(sw *sweep, which func(sweeps.Exclusion) bool) {
 	if slices.ContainsFunc(sw.Exclusions, which) {
 		sw.Exclusions = slices.DeleteFunc(slices.Clone(sw.Exclusions), which)
 		s.markDirty(sw)
@@ -63,36 +63,36 @@ func anyWorker(sweeps.Exclusion) bool { return true }
 var environmentErrors = lazyregexp.New(`ModuleNotFoundError|ImportError|command not found|: not found|executable file not found|` +
 	`cannot open shared object|there is no package called|needs the same version`)
 
-// retryElsewhere is called before a sweep ends, and reports whether it has trials again. A short sweep ends before a streak can prove
+// retryOnOtherWorkers is called before a sweep ends, and reports whether it has trials again. A short sweep ends before a streak can prove
 // anything. So a worker that has finished none of its trials is excluded on less evidence, which at worst costs another attempt.
-func (s *State) retryElsewhere(now time.Time, sw *sweep) bool {
-	if len(sw.streaks) == 0 || !s.handsOut(sw) || sw.Closed || sw.Enough {
+func (s *State) retryOnOtherWorkers(now time.Time, sw *sweep) bool {
+	if len(sw.streaks) == 0 || !s.isDispatching(sw) || sw.Closed || sw.Enough {
 		return false
 	}
 	// If nothing has finished, the sweep is probably at fault, so it tries other workers only once.
-	other := sw.request.suited.first(func(w *worker) bool {
+	other := sw.request.suitableWorkers.firstMatch(func(w *worker) bool {
 		deservesFirstTry := sw.Counts.Finished == 0 && len(sw.Exclusions) == 0 && sw.streaks[w] == nil
-		return !s.avoids(sw, w) && (sw.finishers[w.ID] || deservesFirstTry)
+		return !s.avoidsWorker(sw, w) && (sw.successfulWorkers[w.ID] || deservesFirstTry)
 	})
 	if other == nil {
 		return false
 	}
-	for _, w := range s.byID {
-		if sw.doubts(w) {
-			s.exclude(now, sw, w)
+	for _, w := range s.sortedWorkers {
+		if sw.shouldRetryFailuresOf(w) {
+			s.excludeWorker(now, sw, w)
 		}
 	}
 	return sw.waiting.len() > 0
 }
 
-// doubts reports whether trials that failed on the worker deserve an attempt on another one.
-func (sw *sweep) doubts(w *worker) bool {
+// shouldRetryFailuresOf reports whether trials that failed on the worker deserve an attempt on another one.
+func (sw *sweep) shouldRetryFailuresOf(w *worker) bool {
 	st := sw.streaks[w]
-	if st == nil || st.unsure || sw.finishers[w.ID] || slices.ContainsFunc(st.trials, func(t *sweeps.Trial) bool { return t.Continued }) {
+	if st == nil || st.mayBeTrialFault || sw.successfulWorkers[w.ID] || slices.ContainsFunc(st.trials, func(t *sweeps.Trial) bool { return t.Continued }) {
 		return false
 	}
 	return slices.ContainsFunc(st.trials, func(t *sweeps.Trial) bool {
-		failsOnlyHere := st.length > 1 && sw.passed > 0
+		failsOnlyHere := st.length > 1 && sw.successCount > 0
 		return t.State == sweeps.TrialFailed && t.Worker == w.ID && !sw.ownErrors[t.Outcome.Message] &&
 			(failsOnlyHere || environmentErrors().MatchString(t.Outcome.Message))
 	})

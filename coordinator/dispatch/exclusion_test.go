@@ -102,7 +102,7 @@ func TestAFailedSetupIsNoLostWorker(t *testing.T) {
 	f.step(submission("s", 1, Policy{}))
 	s := f.state
 	trial := &sweeps.Trial{Losses: s.cfg.MaxLosses, Outcome: sweeps.Outcome{Class: sweeps.ClassLost, Message: "the setup failed", SetupFailed: true}}
-	if state := s.verdict(s.sweeps["s"], trial, false); state != sweeps.TrialFailed || trial.Outcome.Message != "the setup failed" {
+	if state := s.stateAfterAttempt(s.sweeps["s"], trial, false); state != sweeps.TrialFailed || trial.Outcome.Message != "the setup failed" {
 		t.Errorf("the trial is %v with %+v", state, trial.Outcome)
 	}
 }

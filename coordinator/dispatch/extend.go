@@ -6,9 +6,9 @@ import (
 	"swath/sweeps"
 )
 
-// extend adds trials that the plan does not have. Each begins with the checkpoint in its record. Their indices are taken from
+// addExtraTrials adds trials that the plan does not have. Each begins with the checkpoint in its record. Their indices are taken from
 // the cursor, so a trial that was planned for the cursor is planned again.
-func (sw *sweep) extend(s *State, further []*sweeps.Trial, how sweeps.Continuation) {
+func (sw *sweep) addExtraTrials(s *State, further []*sweeps.Trial, how sweeps.Continuation) {
 	sw.resetLookahead()
 	sw.Enough = false // the user wants these trials all the same
 	for _, t := range further {
@@ -17,8 +17,8 @@ func (sw *sweep) extend(s *State, further []*sweeps.Trial, how sweeps.Continuati
 			sw.ContinuedByDefault = append(slices.Clip(sw.ContinuedByDefault), t.Index)
 		}
 		sw.Next++
-		sw.count()
-		s.move(sw, t, sweeps.TrialPending)
+		sw.countDispatched()
+		s.setTrialState(sw, t, sweeps.TrialPending)
 		sw.waiting.push(t)
 	}
 }

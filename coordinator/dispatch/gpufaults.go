@@ -20,8 +20,8 @@ func (w *worker) offersDevice(d sweeps.Device) bool {
 	return slices.ContainsFunc(w.GPUs, func(g sweeps.GPU) bool { return w.device(g.ID) == d })
 }
 
-// usable returns a copy of the worker's GPUs without the avoided ones.
-func (w *worker) usable(avoided []sweeps.Device) []sweeps.GPU {
+// usableGPUs returns a copy of the worker's GPUs without the avoided ones.
+func (w *worker) usableGPUs(avoided []sweeps.Device) []sweeps.GPU {
 	return slices.DeleteFunc(slices.Clone(w.GPUs), func(g sweeps.GPU) bool { return slices.Contains(avoided, w.device(g.ID)) })
 }
 
@@ -29,29 +29,29 @@ func (sw *sweep) hasFault(d sweeps.Device) bool {
 	return slices.ContainsFunc(sw.GPUFaults, func(f sweeps.GPUFault) bool { return f.Device == d })
 }
 
-// avoidGPUs keeps the sweep's next trials off the GPUs that are out of service or suspended.
-func (s *State) avoidGPUs(sw *sweep) {
+// updateAvoidedGPUs keeps the sweep's next trials off the GPUs that are out of service or suspended.
+func (s *State) updateAvoidedGPUs(sw *sweep) {
 	var avoided []sweeps.Device
 	for _, f := range sw.GPUFaults {
 		avoided = append(avoided, f.Device)
 	}
-	for _, st := range sw.gpus.failing {
+	for _, st := range sw.gpus.streaks {
 		if st.suspended {
 			avoided = append(avoided, st.Device)
 		}
 	}
-	if !slices.Equal(avoided, sw.avoided) {
-		sw.avoided, s.workersChanged = avoided, true
+	if !slices.Equal(avoided, sw.avoidedGPUs) {
+		sw.avoidedGPUs, s.workersChanged = avoided, true
 	}
-	sw.request = s.indexed(sw, sw.request.needs)
+	sw.request = s.indexedRequest(sw, sw.request.needs)
 }
 
 // takeOutOfService records the fault that an experiment has shown.
 func (s *State) takeOutOfService(sw *sweep, st *gpuStreak) {
-	sw.gpus.drop(func(other *gpuStreak) bool { return other == st })
-	sw.clear(st.worker)
+	sw.gpus.dropStreaks(func(other *gpuStreak) bool { return other == st })
+	sw.clearStreak(st.worker)
 	s.addFault(sw, st.GPUFault)
-	s.shareFaults(sw)
+	s.propagateGPUFaults(sw)
 }
 
 func (s *State) addFault(sw *sweep, f sweeps.GPUFault) {
@@ -59,51 +59,51 @@ func (s *State) addFault(sw *sweep, f sweeps.GPUFault) {
 		sw.GPUFaults = append(slices.Clip(sw.GPUFaults), f)
 		s.markDirty(sw)
 	}
-	s.avoidGPUs(sw)
+	s.updateAvoidedGPUs(sw)
 }
 
-// shareFaults passes a sweep's faults to the other sweeps that they apply to, and theirs to this one.
-func (s *State) shareFaults(sw *sweep) {
+// propagateGPUFaults passes a sweep's faults to the other sweeps that they apply to, and theirs to this one.
+func (s *State) propagateGPUFaults(sw *sweep) {
 	for _, f := range sw.GPUFaults {
 		if f.Scope != sweeps.FaultForSweep && !sw.policy.Dormant && !slices.Contains(s.faults, f) {
 			s.faults = append(s.faults, f)
 		}
 	}
-	for _, w := range s.byID {
-		s.inheritFaults(w)
+	for _, w := range s.sortedWorkers {
+		s.inheritGPUFaults(w)
 	}
 }
 
-// inheritFaults adds the faults of a worker's GPUs to the sweeps that could use them.
-func (s *State) inheritFaults(w *worker) {
+// inheritGPUFaults adds the faults of a worker's GPUs to the sweeps that could use them.
+func (s *State) inheritGPUFaults(w *worker) {
 	for _, f := range s.faults {
 		if !w.offersDevice(f.Device) {
 			continue
 		}
-		for _, sw := range s.order {
+		for _, sw := range s.sweepOrder {
 			applies := f.Scope == sweeps.FaultForEveryone || f.User == sw.By
-			if applies && !sw.policy.Dormant && w.wants(sw.policy.Needs).WantsGPU() {
+			if applies && !sw.policy.Dormant && w.effectiveNeeds(sw.policy.Needs).WantsGPU() {
 				s.addFault(sw, f)
 			}
 		}
 	}
 }
 
-// returnGPUs puts GPUs back into service.
-func (s *State) returnGPUs(which func(sweeps.GPUFault) bool) {
+// returnGPUsToService puts GPUs back into service.
+func (s *State) returnGPUsToService(which func(sweeps.GPUFault) bool) {
 	s.faults = slices.DeleteFunc(s.faults, which)
-	for _, sw := range s.order {
+	for _, sw := range s.sweepOrder {
 		if slices.ContainsFunc(sw.GPUFaults, which) {
 			sw.GPUFaults = slices.DeleteFunc(slices.Clone(sw.GPUFaults), which)
 			s.markDirty(sw)
 		}
-		sw.gpus.drop(func(st *gpuStreak) bool { return which(st.GPUFault) })
-		s.avoidGPUs(sw)
+		sw.gpus.dropStreaks(func(st *gpuStreak) bool { return which(st.GPUFault) })
+		s.updateAvoidedGPUs(sw)
 	}
 }
 
-// whyAvoided says why the sweep's trials stay off a GPU; empty if they do not.
-func (sw *sweep) whyAvoided(w *worker, d sweeps.Device) string {
+// gpuAvoidanceReason says why the sweep's trials stay off a GPU; empty if they do not.
+func (sw *sweep) gpuAvoidanceReason(w *worker, d sweeps.Device) string {
 	if why := describeFault(sw.GPUFaults, w, d, sw.Name); why != "" {
 		return why
 	}
@@ -123,14 +123,14 @@ func describeFault(list []sweeps.GPUFault, w *worker, d sweeps.Device, sweep str
 	return ""
 }
 
-// withFaults returns a worker's description, in which the GPUs that some sweeps avoid are unavailable.
-func (s *State) withFaults(w *worker) sweeps.Worker {
+// workerWithGPUFaults returns a worker's description, in which the GPUs that some sweeps avoid are unavailable.
+func (s *State) workerWithGPUFaults(w *worker) sweeps.Worker {
 	shown := w.Worker
 	shown.GPUs = slices.Clone(w.GPUs)
 	for i, g := range w.GPUs {
 		why := describeFault(s.faults, w, w.device(g.ID), "")
-		for _, sw := range s.order {
-			why = cmp.Or(why, sw.whyAvoided(w, w.device(g.ID)))
+		for _, sw := range s.sweepOrder {
+			why = cmp.Or(why, sw.gpuAvoidanceReason(w, w.device(g.ID)))
 		}
 		shown.GPUs[i].Busy = cmp.Or(why, g.Busy)
 	}

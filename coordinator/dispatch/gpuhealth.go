@@ -32,19 +32,19 @@ const (
 
 var (
 	// deviceErrors matches the errors of GPU drivers and libraries.
-	deviceErrors = lazyregexp.New(`(?i)\b(?:cuda|cudnn|cublas|nccl|nvml|rocm|miopen|hip ?error|ecc\b|xid\b|gpu\b)`)
-	numbers      = lazyregexp.New(`\d+`)
+	deviceErrors  = lazyregexp.New(`(?i)\b(?:cuda|cudnn|cublas|nccl|nvml|rocm|miopen|hip ?error|ecc\b|xid\b|gpu\b)`)
+	numberPattern = lazyregexp.New(`\d+`)
 )
 
 // gpuHealth has how a sweep's trials ended on each GPU.
 type gpuHealth struct {
-	failing []*gpuStreak           // the GPUs whose latest attempt failed
-	working map[sweeps.Device]bool // the GPUs on which a trial has finished
-	// finished counts trials, and chance the failures on GPUs that finished another trial afterwards.
-	finished, chance int
-	ownErrors        map[string]int // by errorKind: how many experiments reproduced it
-	moves            map[int64]int  // by index
-	lastEnd          time.Time      // of any attempt
+	streaks     []*gpuStreak           // the GPUs whose latest attempt failed
+	workingGPUs map[sweeps.Device]bool // the GPUs on which a trial has finished
+	// finishedTrials counts trials, and chance the failures on GPUs that finished another trial afterwards.
+	finishedTrials, sporadicFailures int
+	ownErrors                        map[string]int // by errorKind: how many experiments reproduced it
+	freeRetries                      map[int64]int  // by index
+	lastEnd                          time.Time      // of any attempt
 }
 
 // gpuStreak is the failures in a row on one GPU.
@@ -53,17 +53,17 @@ type gpuStreak struct {
 	worker          *worker
 	needs           sweeps.Resources // of the last trial
 	// trials failed since the last experiment. During an experiment, they are the ones that run again.
-	trials     []*sweeps.Trial
-	suspended  bool
-	reproduced int // on how many healthy GPUs the current experiment has reproduced the error
-	proofs     int // experiments in which a trial finished
+	trials        []*sweeps.Trial
+	suspended     bool
+	reproductions int // on how many healthy GPUs the current experiment has reproduced the error
+	proofs        int // experiments in which a trial finished
 }
 
 // errorKind is an error without its numbers, which often come from the parameters.
-func errorKind(message string) string { return numbers().ReplaceAllString(message, "") }
+func errorKind(message string) string { return numberPattern().ReplaceAllString(message, "") }
 
 func (h *gpuHealth) streakOf(d sweeps.Device) *gpuStreak {
-	for _, st := range h.failing {
+	for _, st := range h.streaks {
 		if st.Device == d {
 			return st
 		}
@@ -71,50 +71,50 @@ func (h *gpuHealth) streakOf(d sweeps.Device) *gpuStreak {
 	return nil
 }
 
-func (h *gpuHealth) drop(which func(*gpuStreak) bool) {
-	h.failing = slices.DeleteFunc(h.failing, which)
+func (h *gpuHealth) dropStreaks(which func(*gpuStreak) bool) {
+	h.streaks = slices.DeleteFunc(h.streaks, which)
 }
 
-// threshold is how many trials must fail on a GPU for an experiment. As in [record.blames], it grows with the rate of other failures.
-func (h *gpuHealth) threshold(st *gpuStreak) int {
+// suspendThreshold is how many trials must fail on a GPU for an experiment. As in [workerHealth.isWorkerAtFault], it grows with the rate of other failures.
+func (h *gpuHealth) suspendThreshold(st *gpuStreak) int {
 	if st.Scope == sweeps.FaultForEveryone {
 		return 1
 	}
-	n := suspendAfter + 2*suspendAfter*h.chance/max(h.finished, 1) + len(h.ownErrors)
+	n := suspendAfter + 2*suspendAfter*h.sporadicFailures/max(h.finishedTrials, 1) + len(h.ownErrors)
 	for range h.ownErrors[errorKind(st.Error)] {
 		n = min(n*ownErrorFactor, maxStreakTrials+1)
 	}
 	return n
 }
 
-// noteGPUs tracks how an attempt ended on its GPUs.
-func (s *State) noteGPUs(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, shares []sweeps.GPUShare) {
+// recordGPUOutcome tracks how an attempt ended on its GPUs.
+func (s *State) recordGPUOutcome(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, shares []sweeps.GPUShare) {
 	if s.cfg.Quarantine == 0 || len(shares) == 0 || len(t.Machines) > 0 {
 		return
 	}
 	sw.gpus.lastEnd = now
 	switch t.Outcome.Class {
 	case sweeps.ClassOK, sweeps.ClassStopped:
-		s.noteGPUSuccess(sw, w, t, shares)
+		s.recordGPUSuccess(sw, w, t, shares)
 	case sweeps.ClassExit, sweeps.ClassSignal, sweeps.ClassTimeout:
 		if !environmentErrors().MatchString(t.Outcome.Message) {
-			s.noteGPUFailure(now, sw, w, t, shares)
+			s.recordGPUFailure(now, sw, w, t, shares)
 		}
 	}
 }
 
-func (s *State) noteGPUSuccess(sw *sweep, w *worker, t *sweeps.Trial, shares []sweeps.GPUShare) {
+func (s *State) recordGPUSuccess(sw *sweep, w *worker, t *sweeps.Trial, shares []sweeps.GPUShare) {
 	h := &sw.gpus
-	h.finished++
+	h.finishedTrials++
 	for _, share := range shares {
 		d := w.device(share.GPU)
-		h.working[d] = true
+		h.workingGPUs[d] = true
 		if st := h.streakOf(d); st != nil {
-			h.chance += len(st.trials)
-			h.drop(func(other *gpuStreak) bool { return other == st })
+			h.sporadicFailures += len(st.trials)
+			h.dropStreaks(func(other *gpuStreak) bool { return other == st })
 		}
 	}
-	for _, st := range slices.Clone(h.failing) {
+	for _, st := range slices.Clone(h.streaks) {
 		// A trial that was stopped early may not have reached the step at which it failed.
 		conclusive := t.Outcome.OK() || st.Scope != sweeps.FaultForSweep
 		if !st.suspended || !conclusive || !slices.Contains(st.trials, t) {
@@ -126,42 +126,42 @@ func (s *State) noteGPUSuccess(sw *sweep, w *worker, t *sweeps.Trial, shares []s
 			s.takeOutOfService(sw, st)
 		}
 	}
-	s.avoidGPUs(sw)
+	s.updateAvoidedGPUs(sw)
 }
 
-func (s *State) noteGPUFailure(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, shares []sweeps.GPUShare) {
+func (s *State) recordGPUFailure(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, shares []sweeps.GPUShare) {
 	h := &sw.gpus
 	if slices.ContainsFunc(shares, func(share sweeps.GPUShare) bool { return sw.hasFault(w.device(share.GPU)) }) {
 		s.moveOffGPU(now, sw, w, t) // it was already running there
 		return
 	}
 	wasHealthy := h.streakOf(w.device(shares[0].GPU)) == nil
-	experiment := h.reproducedBy(t)
+	experiment := h.experimentReproducedBy(t)
 	var streaks []*gpuStreak
 	for _, share := range shares {
 		streaks = append(streaks, sw.addGPUFailure(w, share.GPU, t))
 	}
-	if experiment != nil && wasHealthy && experiment.reproduced < reproductions {
-		experiment.reproduced++
-		if experiment.reproduced == reproductions || !sw.hasHealthyGPUs(w, experiment.needs) {
-			experiment.reproduced = reproductions
+	if experiment != nil && wasHealthy && experiment.reproductions < reproductions {
+		experiment.reproductions++
+		if experiment.reproductions == reproductions || !sw.hasHealthyGPUs(w, experiment.needs) {
+			experiment.reproductions = reproductions
 			h.ownErrors[errorKind(experiment.Error)]++
 		}
 	}
-	undecided := experiment != nil && experiment.reproduced < reproductions
+	undecided := experiment != nil && experiment.reproductions < reproductions
 	for _, st := range streaks {
 		switch {
 		case st.suspended:
 			s.moveOffGPU(now, sw, w, t)
-		case undecided, len(st.trials) >= h.threshold(st):
-			s.suspend(now, sw, st)
+		case undecided, len(st.trials) >= h.suspendThreshold(st):
+			s.suspendGPU(now, sw, st)
 		}
 	}
 }
 
-// reproducedBy returns the first experiment whose error one of its trials has just repeated; nil if there is none.
-func (h *gpuHealth) reproducedBy(t *sweeps.Trial) *gpuStreak {
-	for _, st := range h.failing {
+// experimentReproducedBy returns the first experiment whose error one of its trials has just repeated; nil if there is none.
+func (h *gpuHealth) experimentReproducedBy(t *sweeps.Trial) *gpuStreak {
+	for _, st := range h.streaks {
 		if st.suspended && slices.Contains(st.trials, t) && errorKind(st.Error) == errorKind(t.Outcome.Describe()) {
 			return st
 		}
@@ -174,7 +174,7 @@ func (sw *sweep) addGPUFailure(w *worker, id string, t *sweeps.Trial) *gpuStreak
 	st := sw.gpus.streakOf(w.device(id))
 	if st == nil {
 		st = &gpuStreak{GPUFault: sweeps.GPUFault{Device: w.device(id)}}
-		sw.gpus.failing = append(sw.gpus.failing, st)
+		sw.gpus.streaks = append(sw.gpus.streaks, st)
 	}
 	if i := slices.IndexFunc(w.GPUs, func(g sweeps.GPU) bool { return g.ID == id }); i >= 0 {
 		st.Index = w.GPUs[i].Index
@@ -182,7 +182,7 @@ func (sw *sweep) addGPUFailure(w *worker, id string, t *sweeps.Trial) *gpuStreak
 	st.worker = w
 	st.Worker = w.Name
 	st.User = sw.By
-	st.needs, st.Error = w.wants(sw.requested(t)), t.Outcome.Describe()
+	st.needs, st.Error = w.effectiveNeeds(sw.requestedResources(t)), t.Outcome.Describe()
 	st.Failures++
 	if !slices.Contains(st.trials, t) {
 		st.trials = append(st.trials[max(0, len(st.trials)+1-maxStreakTrials):], t)
@@ -202,27 +202,27 @@ func (sw *sweep) addGPUFailure(w *worker, id string, t *sweeps.Trial) *gpuStreak
 
 // hasHealthyGPUs reports whether a worker has enough GPUs for a request on which the sweep's latest attempt did not fail.
 func (sw *sweep) hasHealthyGPUs(w *worker, needs sweeps.Resources) bool {
-	healthy := slices.DeleteFunc(w.usable(sw.avoided), func(g sweeps.GPU) bool { return g.Busy != "" || sw.gpus.streakOf(w.device(g.ID)) != nil })
+	healthy := slices.DeleteFunc(w.usableGPUs(sw.avoidedGPUs), func(g sweeps.GPU) bool { return g.Busy != "" || sw.gpus.streakOf(w.device(g.ID)) != nil })
 	return needs.CountIn(healthy) >= needs.GPUCount()
 }
 
 // failsOnSomeGPUs reports whether the sweep's trials fail on some of a worker's GPUs, but not on the others.
 func (sw *sweep) failsOnSomeGPUs(w *worker) bool {
-	return slices.ContainsFunc(sw.gpus.failing, func(st *gpuStreak) bool { return st.worker == w && sw.hasHealthyGPUs(w, st.needs) })
+	return slices.ContainsFunc(sw.gpus.streaks, func(st *gpuStreak) bool { return st.worker == w && sw.hasHealthyGPUs(w, st.needs) })
 }
 
-// suspend begins an experiment, if there is a GPU to compare with.
-func (s *State) suspend(now time.Time, sw *sweep, st *gpuStreak) {
+// suspendGPU begins an experiment, if there is a GPU to compare with.
+func (s *State) suspendGPU(now time.Time, sw *sweep, st *gpuStreak) {
 	compares := func(w *worker) bool {
 		// Another worker may differ in more than its GPUs, but the self-check depends on nothing else.
 		alike := w == st.worker || st.Scope == sweeps.FaultForEveryone
 		return alike && !sw.excludes(w) && sw.hasHealthyGPUs(w, st.needs)
 	}
-	if sw.base.suited.first(compares) == nil {
+	if sw.base.suitableWorkers.firstMatch(compares) == nil {
 		return
 	}
 	st.suspended = true
-	s.avoidGPUs(sw)
+	s.updateAvoidedGPUs(sw)
 	for _, t := range st.trials {
 		s.moveOffGPU(now, sw, st.worker, t)
 	}
@@ -231,26 +231,26 @@ func (s *State) suspend(now time.Time, sw *sweep, st *gpuStreak) {
 // moveOffGPU gives a trial a free retry.
 func (s *State) moveOffGPU(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) {
 	alreadyFree := t.State == sweeps.TrialPending && t.NotBefore.IsZero() // through another of its GPUs
-	if alreadyFree || sw.gpus.moves[t.Index] >= maxMoves {
+	if alreadyFree || sw.gpus.freeRetries[t.Index] >= maxMoves {
 		return
 	}
-	sw.gpus.moves[t.Index]++
-	sw.outage = outage{good: sw.outage.good}
-	s.uncharge(now, sw, w, t)
+	sw.gpus.freeRetries[t.Index]++
+	sw.outage = outage{lastGoodParams: sw.outage.lastGoodParams}
+	s.refundRetry(now, sw, w, t)
 }
 
 func (st *gpuStreak) endExperiment() {
 	st.trials = nil
 	st.suspended = false
-	st.reproduced = 0
+	st.reproductions = 0
 }
 
-// endExperiments uses the suspended GPUs again whose trials have all ended, or can run nowhere else.
-func (s *State) endExperiments(now time.Time, sw *sweep) {
+// endGPUExperiments uses the suspended GPUs again whose trials have all ended, or can run nowhere else.
+func (s *State) endGPUExperiments(now time.Time, sw *sweep) {
 	mayFinish := func(t *sweeps.Trial) bool {
 		return t.State == sweeps.TrialRunning || (t.State == sweeps.TrialPending && s.fitsAnyWorker(sw, t))
 	}
-	for _, st := range sw.gpus.failing {
+	for _, st := range sw.gpus.streaks {
 		if !st.suspended {
 			continue
 		}
@@ -260,32 +260,32 @@ func (s *State) endExperiments(now time.Time, sw *sweep) {
 		}
 		if stalled || !slices.ContainsFunc(st.trials, mayFinish) {
 			st.endExperiment()
-			s.avoidGPUs(sw)
+			s.updateAvoidedGPUs(sw)
 		}
 	}
 }
 
-// retryOnOtherGPUs is called before a sweep ends, and reports whether it has trials again. Like [State.retryElsewhere], it acts on less
+// retryOnOtherGPUs is called before a sweep ends, and reports whether it has trials again. Like [State.retryOnOtherWorkers], it acts on less
 // evidence, because no more will come.
 func (s *State) retryOnOtherGPUs(now time.Time, sw *sweep) bool {
 	h := &sw.gpus
-	if len(h.failing) == 0 || !s.handsOut(sw) || sw.Enough {
+	if len(h.streaks) == 0 || !s.isDispatching(sw) || sw.Enough {
 		return false
 	}
-	s.endExperiments(now, sw)
-	for _, st := range h.failing {
-		neverWorked := !h.working[st.Device] && st.Failures > 1 && h.finished > 0
+	s.endGPUExperiments(now, sw)
+	for _, st := range h.streaks {
+		neverWorked := !h.workingGPUs[st.Device] && st.Failures > 1 && h.finishedTrials > 0
 		suspicious := st.proofs > 0 || neverWorked || deviceErrors().MatchString(st.Error)
 		isOwnError := h.ownErrors[errorKind(st.Error)] > 0
 		continued := slices.ContainsFunc(st.trials, func(t *sweeps.Trial) bool { return t.Continued })
 		if suspicious && !isOwnError && !continued {
-			s.suspend(now, sw, st)
+			s.suspendGPU(now, sw, st)
 		}
 	}
 	if sw.waiting.len() > 0 {
 		return true
 	}
-	for _, st := range slices.Clone(h.failing) {
+	for _, st := range slices.Clone(h.streaks) {
 		if st.proofs > 0 {
 			s.takeOutOfService(sw, st) // so that the summary names it
 		}

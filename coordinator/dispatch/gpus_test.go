@@ -40,35 +40,35 @@ func TestPlacesOnDevices(t *testing.T) {
 		{sweeps.Resources{GPUs: 5}, "none"},
 	} {
 		key := sweeps.TrialKey{Index: int64(i)}
-		shares, ok := w.place(c.needs)
+		shares, ok := w.chooseGPUs(c.needs)
 		got := "none"
 		if ok {
 			got = ""
 			for _, s := range shares {
 				got += s.GPU
 			}
-			w.occupy(key, shares)
+			w.setGPUShares(key, shares)
 		}
 		if got != c.want {
 			t.Errorf("%d: %v is placed on %q, not %q", i, c.needs, got, c.want)
 		}
 	}
 	w = twoSizes()
-	if _, ok := w.place(sweeps.Resources{GPUs: 3, GPUMemory: 30 * gib}); ok {
+	if _, ok := w.chooseGPUs(sweeps.Resources{GPUs: 3, GPUMemory: 30 * gib}); ok {
 		t.Error("three devices of 30 GiB, of two that have so much")
 	}
-	if shares, ok := w.place(sweeps.Resources{GPUs: 2, GPUMemory: 30 * gib}); !ok || shares[0].GPU+shares[1].GPU != "ac" {
+	if shares, ok := w.chooseGPUs(sweeps.Resources{GPUs: 2, GPUMemory: 30 * gib}); !ok || shares[0].GPU+shares[1].GPU != "ac" {
 		t.Errorf("two devices of 30 GiB: %v", shares)
 	}
 	w.GPUs[0].Busy = "used by pid 1"
-	if _, ok := w.place(sweeps.Resources{GPUs: 4}); ok {
+	if _, ok := w.chooseGPUs(sweeps.Resources{GPUs: 4}); ok {
 		t.Error("a device that others use is given away")
 	}
 	w.GPUs = []sweeps.GPU{{ID: "unknown"}}
-	if _, ok := w.place(sweeps.Resources{GPUMemory: 1}); ok {
+	if _, ok := w.chooseGPUs(sweeps.Resources{GPUMemory: 1}); ok {
 		t.Error("memory of a device that does not tell what it has")
 	}
-	if _, ok := w.place(sweeps.Resources{GPUs: 0.25}); !ok {
+	if _, ok := w.chooseGPUs(sweeps.Resources{GPUs: 0.25}); !ok {
 		t.Error("a share of a device that does not tell its memory is refused")
 	}
 }
@@ -80,8 +80,8 @@ func TestTenTenths(t *testing.T) {
 		w.GPUs = []sweeps.GPU{{ID: "a", Memory: 80 * gib}}
 		given := 0
 		for i := range 2 * n {
-			if shares, ok := w.place(sweeps.Resources{GPUMemory: 80 * gib / int64(n)}); ok {
-				w.occupy(sweeps.TrialKey{Index: int64(i)}, shares)
+			if shares, ok := w.chooseGPUs(sweeps.Resources{GPUMemory: 80 * gib / int64(n)}); ok {
+				w.setGPUShares(sweeps.TrialKey{Index: int64(i)}, shares)
 				given++
 			}
 		}
@@ -219,24 +219,24 @@ func TestDevicesOfWhichAProcessCanUseOne(t *testing.T) {
 		{ID: "a", Memory: 10 * gib, Group: "x"}, {ID: "b", Memory: 10 * gib, Group: "x"}, {ID: "c", Memory: 80 * gib},
 		{ID: "d", Memory: 90 * gib, Exclusive: true},
 	}
-	shares, ok := w.place(sweeps.Resources{GPUs: 2})
+	shares, ok := w.chooseGPUs(sweeps.Resources{GPUs: 2})
 	if !ok || shares[0].GPU != "a" || shares[1].GPU != "c" {
 		t.Errorf("two devices are %v", shares)
 	}
-	if shares, ok := w.place(sweeps.Resources{GPUs: 4}); ok {
+	if shares, ok := w.chooseGPUs(sweeps.Resources{GPUs: 4}); ok {
 		t.Errorf("four devices, of which a process sees three: %v", shares)
 	}
 	if asked, has := w.Lacks(sweeps.Resources{GPUs: 4}); asked != "gpus 4" || has != "3 that one process can use together" {
 		t.Errorf("asks for %q, has %q", asked, has)
 	}
 	w.GPUs[2].Alone = true
-	if shares, ok := w.place(sweeps.Resources{GPUs: 2}); !ok || shares[0].GPU != "a" || shares[1].GPU != "d" {
+	if shares, ok := w.chooseGPUs(sweeps.Resources{GPUs: 2}); !ok || shares[0].GPU != "a" || shares[1].GPU != "d" {
 		t.Errorf("two devices, beside one that a process sees alone, are %v", shares)
 	}
-	if shares, ok := w.place(sweeps.Resources{GPUs: 1, GPUMemory: 40 * gib}); !ok || shares[0].GPU != "c" {
+	if shares, ok := w.chooseGPUs(sweeps.Resources{GPUs: 1, GPUMemory: 40 * gib}); !ok || shares[0].GPU != "c" {
 		t.Errorf("one device is %v", shares)
 	}
-	if shares, ok := w.place(sweeps.Resources{GPUMemory: 85 * gib}); !ok || shares[0].Part != sweeps.WholeGPU {
+	if shares, ok := w.chooseGPUs(sweeps.Resources{GPUMemory: 85 * gib}); !ok || shares[0].Part != sweeps.WholeGPU {
 		t.Errorf("a share of an exclusive device is %v, not all of it", shares)
 	}
 }
@@ -479,8 +479,8 @@ func TestRetriesWaitForMoreMemory(t *testing.T) {
 	}
 }
 
-// TestTrialsOnTheProcessorKeepNoGPUIdle: they take all slots, and a trial that gets a GPU of its own begins beside them.
-func TestTrialsOnTheProcessorKeepNoGPUIdle(t *testing.T) {
+// TestTrialsOnTheCPUKeepNoGPUIdle: they take all slots, and a trial that gets a GPU of its own begins beside them.
+func TestTrialsOnTheCPUKeepNoGPUIdle(t *testing.T) {
 	w := sweeps.Worker{ID: "w", Name: "host", Slots: 2, Prefetch: 2, OwnGPU: true, GPUs: twoSizes().GPUs[:2]}
 	s, now := gpuCluster(t, Policy{Needs: sweeps.Resources{NoGPU: true}}, w)
 	if given := startsOf(s); len(given) != 4 {

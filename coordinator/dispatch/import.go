@@ -18,15 +18,15 @@ type Import struct {
 func (Import) event() {}
 
 func (s *State) onImport(now time.Time, e Import) error {
-	if known, err := s.admit(e.Sweep); known || err != nil {
+	if known, err := s.checkNewSweep(e.Sweep); known || err != nil {
 		return err
 	}
 	if e.Returns {
-		s.returned = append(s.returned, e.Sweep.ID)
+		s.restoredSweeps = append(s.restoredSweeps, e.Sweep.ID)
 	} else {
 		e.Sweep.Created, e.Sweep.Ended = now, now
 	}
-	s.names[e.Sweep.Name], s.known[e.Sweep.ID] = e.Sweep.ID, true
+	s.names[e.Sweep.Name], s.knownSweeps[e.Sweep.ID] = e.Sweep.ID, true
 	s.dirtySweeps[e.Sweep.ID] = e.Sweep
 	for _, t := range e.Trials {
 		s.dirtyTrials[t.TrialKey] = t

@@ -17,8 +17,8 @@ import (
 //
 // A new worker is not a returning one. It probably replaces a dead worker, and gets that worker's trials without a delay.
 
-// contact records when the coordinator heard from workers.
-type contact struct {
+// contactTimes records when the coordinator heard from workers.
+type contactTimes struct {
 	last       time.Time // from any worker
 	lastRemote time.Time // from a worker on another machine
 	// absent has the workers that went away without shutting down, and since when. Their attempts ended at exactly that time.
@@ -49,14 +49,14 @@ func (s *State) seemsOffline(now time.Time, w sweeps.Worker) bool {
 	return now.Sub(s.lastReachable(w)) > s.cfg.Lease/2
 }
 
-// noteContact records a message from a worker. If it is the first to return, the other workers get time to follow.
-func (s *State) noteContact(now time.Time, from sweeps.Worker) {
+// recordContact records a message from a worker. If it is the first to return, the other workers get time to follow.
+func (s *State) recordContact(now time.Time, from sweeps.Worker) {
 	if s.seemsOffline(now, from) && s.mayBeReturning(from) {
 		s.reinstateAttempts(now, from.ID)
-		for _, w := range s.byID {
-			if !w.lease.IsZero() && s.seemsOffline(now, w.Worker) {
-				w.lease = now.Add(s.cfg.reconnectLease())
-				s.noteLease(w)
+		for _, w := range s.sortedWorkers {
+			if !w.leaseEnd.IsZero() && s.seemsOffline(now, w.Worker) {
+				w.leaseEnd = now.Add(s.cfg.reconnectLease())
+				s.updateNextExpiry(w)
 			}
 		}
 	}
@@ -75,8 +75,8 @@ func (s *State) mayBeReturning(w sweeps.Worker) bool {
 	return absent || firstSinceRestart || s.workers[w.ID] != nil
 }
 
-// noteAbsent records that a worker is gone, unless it announced its shutdown.
-func (s *State) noteAbsent(now time.Time, w *worker) {
+// markAbsent records that a worker is gone, unless it announced its shutdown.
+func (s *State) markAbsent(now time.Time, w *worker) {
 	if !w.leaving {
 		s.contact.absent[w.ID] = now
 	}
@@ -84,11 +84,11 @@ func (s *State) noteAbsent(now time.Time, w *worker) {
 
 // restoreAbsent recovers the absent workers from the record of a pending trial.
 func (s *State) restoreAbsent(t *sweeps.Trial) {
-	if !presumedLost(t) {
+	if !isPresumedLost(t) {
 		return
 	}
 	for _, m := range machinesOf(t) {
-		s.contact.absent[m.Worker] = latest(s.contact.absent[m.Worker], t.Ended)
+		s.contact.absent[m.Worker] = maxTime(s.contact.absent[m.Worker], t.Ended)
 	}
 }
 
@@ -101,38 +101,38 @@ func (s *State) pruneAbsent(now time.Time) {
 func (s *State) alignLeases(now time.Time) {
 	var unreachable []*worker
 	var end time.Time
-	for _, w := range s.byID {
-		if !w.lease.IsZero() && s.seemsOffline(now, w.Worker) {
-			unreachable, end = append(unreachable, w), latest(end, w.lease)
+	for _, w := range s.sortedWorkers {
+		if !w.leaseEnd.IsZero() && s.seemsOffline(now, w.Worker) {
+			unreachable, end = append(unreachable, w), maxTime(end, w.leaseEnd)
 		}
 	}
 	for _, w := range unreachable {
-		w.lease = end
+		w.leaseEnd = end
 	}
 }
 
-// expiresEverywhere reports whether a multi-node attempt still runs on all its machines, and all their leases have ended.
-func (s *State) expiresEverywhere(now time.Time, t *sweeps.Trial) bool {
+// hasExpiredOnAllMachines reports whether a multi-node attempt still runs on all its machines, and all their leases have ended.
+func (s *State) hasExpiredOnAllMachines(now time.Time, t *sweeps.Trial) bool {
 	return len(t.Machines) > 0 && !slices.ContainsFunc(t.Machines, func(m sweeps.Machine) bool {
-		return !m.Ended.IsZero() || s.workers[m.Worker].lease.After(now)
+		return !m.Ended.IsZero() || s.workers[m.Worker].leaseEnd.After(now)
 	})
 }
 
-// loseEverywhere presumes a multi-node attempt lost on all its machines. Unlike [State.over], it sends no Stop, which could still
+// markLostOnAllMachines presumes a multi-node attempt lost on all its machines. Unlike [State.endAttemptOnWorker], it sends no Stop, which could still
 // arrive after the outage.
-func (s *State) loseEverywhere(now time.Time, sw *sweep, t *sweeps.Trial) {
+func (s *State) markLostOnAllMachines(now time.Time, sw *sweep, t *sweeps.Trial) {
 	t.Machines, t.Silent = slices.Clone(t.Machines), true
 	for i, m := range t.Machines {
 		t.Machines[i].Ended, t.Machines[i].Outcome = now, expiredOutcome(sw, m.Name)
 	}
-	s.end(now, now, sw, t, t.Joint(), nil)
+	s.endAttempt(now, now, sw, t, t.Joint(), nil)
 }
 
 // reinstateAttempts gives the attempts that are presumed lost back to their absent workers. The returning worker lists the attempts
-// that it holds, so those that it ran alone are left to [State.regain].
+// that it holds, so those that it ran alone are left to [State.regainLostAttempt].
 func (s *State) reinstateAttempts(now time.Time, returning sweeps.WorkerID) {
 	var lost []*sweeps.Trial
-	for _, sw := range s.order {
+	for _, sw := range s.sweepOrder {
 		for _, t := range sw.waiting.all() {
 			leftToRegain := t.Worker == returning && len(t.Machines) == 0
 			if !leftToRegain && !sw.policy.Dormant && s.lostWithAbsentWorkers(t) {
@@ -147,17 +147,17 @@ func (s *State) reinstateAttempts(now time.Time, returning sweeps.WorkerID) {
 		if !portTaken {
 			s.undoLoss(sw, t)
 			s.restoreRunning(now, sw, t)
-			s.settled = false
+			s.nothingToAssign = false
 		}
 	}
 }
 
 // MayReturn reports whether a trial's latest attempt is only presumed lost, so that its worker may still get it back.
-func MayReturn(t *sweeps.Trial) bool { return t.State == sweeps.TrialPending && presumedLost(t) }
+func MayReturn(t *sweeps.Trial) bool { return t.State == sweeps.TrialPending && isPresumedLost(t) }
 
 // lostWithAbsentWorkers reports whether a pending trial is presumed lost, and none of its workers has been back since.
 func (s *State) lostWithAbsentWorkers(t *sweeps.Trial) bool {
-	return presumedLost(t) && !slices.ContainsFunc(machinesOf(t), func(m sweeps.Machine) bool {
+	return isPresumedLost(t) && !slices.ContainsFunc(machinesOf(t), func(m sweeps.Machine) bool {
 		w := s.workers[m.Worker]
 		hasOtherTrials := w != nil && len(w.running) > 0
 		return hasOtherTrials || !s.contact.absent[m.Worker].Equal(t.Ended)
@@ -167,9 +167,9 @@ func (s *State) lostWithAbsentWorkers(t *sweeps.Trial) bool {
 // undoLoss makes the attempt of a trial that is presumed lost live again. The caller puts it on its workers.
 func (s *State) undoLoss(sw *sweep, t *sweeps.Trial) {
 	sw.waiting.remove(t)
-	s.move(sw, t, sweeps.TrialRunning)
+	s.setTrialState(sw, t, sweeps.TrialRunning)
 	// The attempt will end again, and its time must count only once.
-	t.Trained = max(0, t.Trained-sw.policy.savedTime(t))
+	t.Trained = max(0, t.Trained-sw.policy.checkpointedTime(t))
 	if !t.Started.IsZero() {
 		s.ledger.chargedUntil[t.TrialKey] = t.Ended
 	}

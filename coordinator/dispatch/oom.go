@@ -26,7 +26,7 @@ import (
 // memoryFloor is a lower bound of the memory that a trial needs, learned from its out-of-memory failures.
 type memoryFloor struct {
 	memory, gpuMemory int64 // more than that many bytes; 0 if it is not known
-	nowhere           bool  // no worker had more when the trial failed
+	exceedsAllWorkers bool  // no worker had more when the trial failed
 }
 
 // apply raises the sweep's resource request to the floor.
@@ -41,18 +41,18 @@ func (f memoryFloor) apply(needs sweeps.Resources) sweeps.Resources {
 	return needs
 }
 
-// needsOf returns what the trial needs from a worker.
-func (sw *sweep) needsOf(t *sweeps.Trial) sweeps.Resources {
-	return sw.waiting.memoryFloors[t.Index].apply(sw.requested(t))
+// needsWithMemoryFloor returns what the trial needs from a worker.
+func (sw *sweep) needsWithMemoryFloor(t *sweeps.Trial) sweeps.Resources {
+	return sw.waiting.memoryFloors[t.Index].apply(sw.requestedResources(t))
 }
 
-// maxExcused is how often a trial may run out of memory beside another program without using a retry.
-const maxExcused = 2
+// maxCrowdedRetries is how often a trial may run out of memory beside another program without using a retry.
+const maxCrowdedRetries = 2
 
-// excuseCrowding reports whether another program is blamed for the failure. The outcome then says so, which counts such attempts.
-func excuseCrowding(t *sweeps.Trial, out sweeps.Outcome) (_ sweeps.Outcome, excused bool) {
+// excuseOOMOnCrowdedGPU reports whether another program is blamed for the failure. The outcome then says so, which counts such attempts.
+func excuseOOMOnCrowdedGPU(t *sweeps.Trial, out sweeps.Outcome) (_ sweeps.Outcome, excused bool) {
 	wasExcused := func(a sweeps.PastAttempt) bool { return a.Outcome.Hint.Kind == sweeps.WarnGPUCrowded }
-	excused = out.Crowded && out.Class == sweeps.ClassOOM && count(t.Past, wasExcused) < maxExcused
+	excused = out.Crowded && out.Class == sweeps.ClassOOM && countFunc(t.Past, wasExcused) < maxCrowdedRetries
 	out.Crowded = false
 	if excused {
 		out.Hint = sweeps.Hintf(sweeps.WarnGPUCrowded, "another program held much of the GPU's memory, so this failure does not count as a retry")
@@ -64,12 +64,12 @@ func excuseCrowding(t *sweeps.Trial, out sweeps.Outcome) (_ sweeps.Outcome, excu
 func (s *State) giveMoreMemory(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome, hasMetrics bool) bool {
 	if out.Class != sweeps.ClassOOM {
 		// Many libraries do not name the cause if a neighbor has taken the memory. One attempt on a whole GPU finds out.
-		sharedGPU := len(w.places[t.TrialKey]) > 0 && !w.ownsDevices(t)
+		sharedGPU := len(w.gpuShares[t.TrialKey]) > 0 && !w.hasWholeGPUs(t)
 		failedAtStart := out.Class == sweeps.ClassExit && !hasMetrics
 		return sharedGPU && failedAtStart && s.giveWholeGPU(sw, t)
 	}
-	filledOwnGPU := out.Device && w.ownsDevices(t)
-	filledSharedGPU := out.Device && !filledOwnGPU && len(w.places[t.TrialKey]) > 0
+	filledOwnGPU := out.Device && w.hasWholeGPUs(t)
+	filledSharedGPU := out.Device && !filledOwnGPU && len(w.gpuShares[t.TrialKey]) > 0
 	switch {
 	case filledSharedGPU && s.giveWholeGPU(sw, t):
 		return true
@@ -93,7 +93,7 @@ func (s *State) giveWholeGPU(sw *sweep, t *sweeps.Trial) bool {
 }
 
 // forgetMemoryNeeds forgets what the failures of a trial that has ended have shown.
-func (w *waiting) forgetMemoryNeeds(t *sweeps.Trial) {
+func (w *pendingTrials) forgetMemoryNeeds(t *sweeps.Trial) {
 	delete(w.memoryFloors, t.Index)
 	delete(w.wholeGPU, t.Index)
 }
@@ -103,8 +103,8 @@ func (w *waiting) forgetMemoryNeeds(t *sweeps.Trial) {
 func (s *State) raiseMemoryFloor(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome) bool {
 	floor := sw.waiting.memoryFloors[t.Index]
 	switch {
-	case out.Device && w.ownsDevices(t):
-		for _, share := range w.places[t.TrialKey] {
+	case out.Device && w.hasWholeGPUs(t):
+		for _, share := range w.gpuShares[t.TrialKey] {
 			floor.gpuMemory = max(floor.gpuMemory, share.Memory)
 		}
 	case !out.Device && (t.Alone || w.Slots == 1):
@@ -113,43 +113,43 @@ func (s *State) raiseMemoryFloor(sw *sweep, w *worker, t *sweeps.Trial, out swee
 	if floor == sw.waiting.memoryFloors[t.Index] {
 		return false
 	}
-	floor.nowhere = !s.suitsAny(sw, floor.apply(sw.requested(t)))
-	if floor.nowhere && s.cfg.Patience == 0 {
+	floor.exceedsAllWorkers = !s.anyWorkerSatisfies(sw, floor.apply(sw.requestedResources(t)))
+	if floor.exceedsAllWorkers && s.cfg.Patience == 0 {
 		return false
 	}
 	if sw.waiting.memoryFloors == nil {
 		sw.waiting.memoryFloors = map[int64]memoryFloor{}
 	}
 	sw.waiting.memoryFloors[t.Index] = floor
-	return !floor.nowhere
+	return !floor.exceedsAllWorkers
 }
 
-// suitsAny reports whether any worker that takes trials, once idle, has the memory that a trial needs.
-func (s *State) suitsAny(sw *sweep, needs sweeps.Resources) bool {
+// anyWorkerSatisfies reports whether any worker that takes trials, once idle, has the memory that a trial needs.
+func (s *State) anyWorkerSatisfies(sw *sweep, needs sweeps.Resources) bool {
 	r := &request{needs: needs, requires: sw.policy.Requires}
-	for _, w := range s.byID {
-		if w.open() && r.try(w).suits && needs.CountIn(w.usable(sw.avoided)) >= needs.GPUCount() {
+	for _, w := range s.sortedWorkers {
+		if w.acceptsTrials() && r.computeFit(w).suits && needs.CountIn(w.usableGPUs(sw.avoidedGPUs)) >= needs.GPUCount() {
 			return true
 		}
 	}
 	return false
 }
 
-// ignoresFloor reports whether a trial has no memory floor on a worker. A new worker may have a higher limit than it reports.
-func (sw *sweep) ignoresFloor(t *sweeps.Trial, w *worker) bool {
+// ignoresMemoryFloor reports whether a trial has no memory floor on a worker. A new worker may have a higher limit than it reports.
+func (sw *sweep) ignoresMemoryFloor(t *sweeps.Trial, w *worker) bool {
 	floor, has := sw.waiting.memoryFloors[t.Index]
-	mayHaveMore := floor.nowhere && floor.gpuMemory == 0 && w.since.After(t.Ended)
+	mayHaveMore := floor.exceedsAllWorkers && floor.gpuMemory == 0 && w.firstConnected.After(t.Ended)
 	return !has || mayHaveMore
 }
 
-// largeEnough reports whether the trial may start on the worker, which has room for other trials of the
+// hasEnoughMemoryOn reports whether the trial may start on the worker, which has room for other trials of the
 // sweep.
-func (sw *sweep) largeEnough(t *sweeps.Trial, w *worker) bool {
-	if sw.ignoresFloor(t, w) {
+func (sw *sweep) hasEnoughMemoryOn(t *sweeps.Trial, w *worker) bool {
+	if sw.ignoresMemoryFloor(t, w) {
 		return true
 	}
-	needs := sw.needsOf(t)
-	_, ok := w.place(needs, sw.avoided...)
+	needs := sw.needsWithMemoryFloor(t)
+	_, ok := w.chooseGPUs(needs, sw.avoidedGPUs...)
 	return ok && w.Total.Fits(needs)
 }
 
@@ -162,9 +162,9 @@ func (s *State) expireMemoryFloors(now time.Time, sw *sweep) {
 		if t == nil || now.Sub(t.Ended) < s.cfg.Patience {
 			return false
 		}
-		needs := sw.needsOf(t)
+		needs := sw.needsWithMemoryFloor(t)
 		if _, known := suits[needs]; !known {
-			suits[needs] = s.suitsAny(sw, needs)
+			suits[needs] = s.anyWorkerSatisfies(sw, needs)
 		}
 		return !suits[needs]
 	})

@@ -13,7 +13,7 @@ import (
 // queued; they use no resources of the worker yet. The worker starts one as soon as a slot is
 // free, without asking: the highest priority first, then in order of arrival. When slots are
 // free on other workers and no other trial of the priority is left to fill them, queued trials
-// are recalled; see rebalance.
+// are recalled; see rebalanceQueues.
 //
 // Trials of lower priorities do not delay a trial of a higher one: it is queued as if they were
 // not there. If they have taken all places, one of them is recalled.
@@ -22,8 +22,8 @@ import (
 // next one can arrive would still leave slots empty. So a worker that takes bursts is given as
 // many trials as it finished recently.
 
-// queued is a trial that waits on its worker for a slot.
-type queued struct {
+// queuedTrial is a trial that waits on its worker for a slot.
+type queuedTrial struct {
 	trial    *sweeps.Trial
 	request  *request
 	recalled bool
@@ -32,48 +32,48 @@ type queued struct {
 // throughput counts the trials that a worker finished recently. Failed trials do not count: they are
 // no reason to give it more.
 type throughput struct {
-	begun       time.Time // start of the current span of time
-	now, before int       // trials that finished in the current span, and in the one before
+	spanStart                   time.Time // start of the current span of time
+	currentCount, previousCount int       // trials that finished in the current span, and in the one before
 }
 
-// note counts a finished trial.
-func (p *throughput) note(now time.Time, span time.Duration) {
-	p.roll(now, span)
-	p.now++
+// countFinished counts a finished trial.
+func (p *throughput) countFinished(now time.Time, span time.Duration) {
+	p.advanceSpan(now, span)
+	p.currentCount++
 }
 
-// roll begins a new span if the current one is over.
-func (p *throughput) roll(now time.Time, span time.Duration) {
-	switch d := now.Sub(p.begun); {
+// advanceSpan begins a new span if the current one is over.
+func (p *throughput) advanceSpan(now time.Time, span time.Duration) {
+	switch d := now.Sub(p.spanStart); {
 	case d < span:
 	case d < 2*span:
-		*p = throughput{begun: p.begun.Add(span), before: p.now}
+		*p = throughput{spanStart: p.spanStart.Add(span), previousCount: p.currentCount}
 	default:
-		*p = throughput{begun: now}
+		*p = throughput{spanStart: now}
 	}
 }
 
-// recent is how many trials finished within about one span.
-func (p *throughput) recent() int { return max(p.now, p.before) }
+// recentCount is how many trials finished within about one span.
+func (p *throughput) recentCount() int { return max(p.currentCount, p.previousCount) }
 
 // maxQueued is how many trials the worker queues at most, and depth how many at its present throughput.
 func (w *worker) maxQueued() int { return max(w.Prefetch, w.Burst) }
 
-func (w *worker) depth() int { return max(w.Prefetch, min(w.Burst, w.throughput.recent())) }
+func (w *worker) queueDepth() int { return max(w.Prefetch, min(w.Burst, w.throughput.recentCount())) }
 
-// busy is how many of the worker's slots are taken. Trials whose GPUs are their slots take none.
-func (w *worker) busy() int {
+// busySlots is how many of the worker's slots are taken. Trials whose GPUs are their slots take none.
+func (w *worker) busySlots() int {
 	if w.OwnGPU {
-		return w.active() - len(w.places)
+		return w.activeTrialCount() - len(w.gpuShares)
 	}
-	return w.active()
+	return w.activeTrialCount()
 }
 
-// active is how many trials the worker runs, without those that wait there for a slot.
-func (w *worker) active() int { return len(w.running) - len(w.queue) }
+// activeTrialCount is how many trials the worker runs, without those that wait there for a slot.
+func (w *worker) activeTrialCount() int { return len(w.running) - len(w.queue) }
 
-// position returns how many queued trials would start before a new one of this priority.
-func (w *worker) position(priority int) int {
+// queuePosition returns how many queued trials would start before a new one of this priority.
+func (w *worker) queuePosition(priority int) int {
 	n := len(w.queue)
 	if n == 0 || w.queue[n-1].request.priority >= priority {
 		return n // the usual case
@@ -81,22 +81,22 @@ func (w *worker) position(priority int) int {
 	return sort.Search(n, func(i int) bool { return w.queue[i].request.priority < priority })
 }
 
-// takesMore reports whether the worker's queue has a place for a trial of this priority.
-func (w *worker) takesMore(priority int) bool {
-	if !w.open() || w.alone != nil {
+// hasQueueRoom reports whether the worker's queue has a place for a trial of this priority.
+func (w *worker) hasQueueRoom(priority int) bool {
+	if !w.acceptsTrials() || w.exclusiveTrial != nil {
 		return false
 	}
-	return w.position(priority) < w.depth() || (len(w.preparing) > 0 && w.lined() < w.yielded())
+	return w.queuePosition(priority) < w.queueDepth() || (len(w.preparingTrials) > 0 && w.startableQueueLength() < w.lentSlots())
 }
 
 // canQueue reports whether the worker may queue a trial with this request, if its queue has a
 // place. Whichever of its running trials ends first must leave enough resources, because the
 // worker starts queued trials without asking.
 func (w *worker) canQueue(r *request) bool {
-	if r.unqueued || r.needs.Machines > 1 || r.needs.WantsGPU() || w.implied(r.needs) || w.busy() < w.Slots {
+	if r.noPrefetch || r.needs.Machines > 1 || r.needs.WantsGPU() || w.impliesGPU(r.needs) || w.busySlots() < w.Slots {
 		return false
 	}
-	for other := range w.of {
+	for other := range w.requestCounts {
 		if !other.needs.Fits(r.needs) {
 			return false
 		}
@@ -106,22 +106,22 @@ func (w *worker) canQueue(r *request) bool {
 
 // enqueue puts a trial into the queue, behind the other trials of its priority.
 func (w *worker) enqueue(t *sweeps.Trial, r *request) {
-	w.queue = slices.Insert(w.queue, w.position(r.priority), &queued{trial: t, request: r})
-	r.queued++
+	w.queue = slices.Insert(w.queue, w.queuePosition(r.priority), &queuedTrial{trial: t, request: r})
+	r.queuedCount++
 }
 
-// makePlace makes room in a full queue for a trial of this priority. It recalls the trial of a
+// makeRoomInQueue makes room in a full queue for a trial of this priority. It recalls the trial of a
 // lower priority that would start last, if there is one.
-func (s *State) makePlace(w *worker, priority int) {
-	lower := w.queue[w.position(priority):]
+func (s *State) makeRoomInQueue(w *worker, priority int) {
+	lower := w.queue[w.queuePosition(priority):]
 	if len(lower) == 0 {
 		return
 	}
-	if count(w.queue, func(q *queued) bool { return !q.recalled }) < w.depth() {
+	if countFunc(w.queue, func(q *queuedTrial) bool { return !q.recalled }) < w.queueDepth() {
 		return
 	}
 	for _, q := range slices.Backward(lower) {
-		if q.recallable() {
+		if q.isRecallable() {
 			s.recall(q)
 			return
 		}
@@ -130,39 +130,39 @@ func (s *State) makePlace(w *worker, priority int) {
 
 // dequeue takes a trial out of the queue, and reports whether it was in it.
 func (w *worker) dequeue(t *sweeps.Trial) bool {
-	i := slices.IndexFunc(w.queue, func(q *queued) bool { return q.trial == t })
+	i := slices.IndexFunc(w.queue, func(q *queuedTrial) bool { return q.trial == t })
 	if i < 0 {
 		return false
 	}
-	w.queue[i].request.queued--
+	w.queue[i].request.queuedCount--
 	w.queue = slices.Delete(w.queue, i, i+1)
 	return true
 }
 
 // isQueued reports whether a trial waits for a slot.
 func (w *worker) isQueued(t *sweeps.Trial) bool {
-	return slices.ContainsFunc(w.queue, func(q *queued) bool { return q.trial == t })
+	return slices.ContainsFunc(w.queue, func(q *queuedTrial) bool { return q.trial == t })
 }
 
-// promote gives a slot that fell free to a queued trial: to one that is known to have
+// promoteQueuedTrial gives a slot that fell free to a queued trial: to one that is known to have
 // started, else to the first. It returns the trial, or nil if there is none.
-func (w *worker) promote() *sweeps.Trial {
-	if len(w.queue) == 0 || w.busy() >= w.Slots {
+func (w *worker) promoteQueuedTrial() *sweeps.Trial {
+	if len(w.queue) == 0 || w.busySlots() >= w.Slots {
 		return nil
 	}
-	i := max(0, slices.IndexFunc(w.queue, func(q *queued) bool { return !q.trial.Started.IsZero() }))
+	i := max(0, slices.IndexFunc(w.queue, func(q *queuedTrial) bool { return !q.trial.Started.IsZero() }))
 	t := w.queue[i].trial
 	w.used = w.used.Add(w.queue[i].request.needs)
 	w.dequeue(t)
 	return t
 }
 
-// requeue divides the worker's trials again into running and queued ones, after the worker
+// rebuildQueue divides the worker's trials again into running and queued ones, after the worker
 // reported its number of slots. More trials may have started than there are slots, because the
 // ends of some are still to be reported.
-func (s *State) requeue(w *worker) {
+func (s *State) rebuildQueue(w *worker) {
 	for _, q := range w.queue {
-		q.request.queued--
+		q.request.queuedCount--
 	}
 	w.queue, w.used = nil, sweeps.Resources{}
 	trials := make([]*sweeps.Trial, 0, len(w.running))
@@ -181,7 +181,7 @@ func (s *State) requeue(w *worker) {
 	taken := 0
 	for _, t := range trials {
 		r := s.sweeps[t.Sweep].requestOf(t)
-		slot := !w.OwnGPU || w.places[t.TrialKey] == nil
+		slot := !w.OwnGPU || w.gpuShares[t.TrialKey] == nil
 		if slot && taken == w.Slots {
 			w.enqueue(t, r)
 			continue
@@ -193,34 +193,34 @@ func (s *State) requeue(w *worker) {
 	}
 }
 
-// queueFor returns the worker that queues the sweep's next trial; nil if there is none. Of
+// findWorkerToQueueOn returns the worker that queues the sweep's next trial; nil if there is none. Of
 // several it takes the one with the shortest queue.
-func (s *State) queueFor(now time.Time, sw *sweep) *worker {
-	return s.queueWhere(now, sw, func(w *worker) bool {
-		return len(w.preparing) == 0 || w.fillsIn(sw) || w.position(sw.policy.Priority) < w.depth()
+func (s *State) findWorkerToQueueOn(now time.Time, sw *sweep) *worker {
+	return s.findWorkerToQueueOnFunc(now, sw, func(w *worker) bool {
+		return len(w.preparingTrials) == 0 || w.mayUseLentSlot(sw) || w.queuePosition(sw.policy.Priority) < w.queueDepth()
 	})
 }
 
-func (s *State) queueWhere(now time.Time, sw *sweep, may func(*worker) bool) *worker {
-	if !sw.startsBeside(now) {
+func (s *State) findWorkerToQueueOnFunc(now time.Time, sw *sweep, may func(*worker) bool) *worker {
+	if !sw.hasNonExclusiveTrial(now) {
 		return nil
 	}
 	for {
-		w := sw.request.queue.first(func(w *worker) bool {
-			return s.mayTake(w, sw) && !s.endReserved(w, sw) && !s.turnReserved(w, sw) && may(w) && s.offersBeside(now, sw, w)
+		w := sw.request.queueableWorkers.firstMatch(func(w *worker) bool {
+			return s.mayAssignTo(w, sw) && !s.isNextSlotReserved(w, sw) && !s.isTurnReserved(w, sw) && may(w) && s.hasNonExclusiveTrialFor(now, sw, w)
 		})
 		if w == nil {
 			return nil
 		}
-		w.throughput.roll(now, s.cfg.Backlog)
-		if w.takesMore(sw.policy.Priority) {
+		w.throughput.advanceSpan(now, s.cfg.Backlog)
+		if w.hasQueueRoom(sw.policy.Priority) {
 			return w
 		}
 		s.index.update(w)
 	}
 }
 
-func count[T any](list []T, which func(T) bool) (n int) {
+func countFunc[T any](list []T, which func(T) bool) (n int) {
 	for _, x := range list {
 		if which(x) {
 			n++
@@ -229,37 +229,37 @@ func count[T any](list []T, which func(T) bool) (n int) {
 	return n
 }
 
-// recallable reports whether the trial was not recalled yet, and is not known to have started.
-func (q *queued) recallable() bool { return !q.recalled && q.trial.Started.IsZero() }
+// isRecallable reports whether the trial was not recalled yet, and is not known to have started.
+func (q *queuedTrial) isRecallable() bool { return !q.recalled && q.trial.Started.IsZero() }
 
-func (s *State) recall(q *queued) {
+func (s *State) recall(q *queuedTrial) {
 	q.recalled = true
-	s.send(Recall{q.trial.Worker, refOf(q.trial)})
+	s.send(Recall{q.trial.Worker, latestAttemptRef(q.trial)})
 }
 
 // recallQueued recalls the queued trials of the worker that which selects.
-func (s *State) recallQueued(w *worker, which func(*queued) bool) {
+func (s *State) recallQueued(w *worker, which func(*queuedTrial) bool) {
 	for _, q := range w.queue {
-		if q.recallable() && which(q) {
+		if q.isRecallable() && which(q) {
 			s.recall(q)
 		}
 	}
 }
 
-func anyTrial(*queued) bool { return true }
+func anyTrial(*queuedTrial) bool { return true }
 
 // recallSweep recalls all queued trials of a sweep.
 func (s *State) recallSweep(sw *sweep) {
-	for _, w := range s.byID {
-		s.recallQueued(w, func(q *queued) bool { return q.trial.Sweep == sw.ID })
+	for _, w := range s.sortedWorkers {
+		s.recallQueued(w, func(q *queuedTrial) bool { return q.trial.Sweep == sw.ID })
 	}
 }
 
 func (s *State) onReturned(now time.Time, e Returned) {
-	sw, t := s.live(e.Worker, e.Ref)
+	sw, t := s.findRunningAttempt(e.Worker, e.Ref)
 	if t == nil {
 		return // a repeated report, or the trial went elsewhere already
 	}
 	w := s.workers[e.Worker]
-	s.over(now, now, sw, w, t, sweeps.Outcome{Class: sweeps.ClassPreempted, ExitCode: -1, Message: "returned by " + w.Name + " before it was started"}, nil)
+	s.endAttemptOnWorker(now, now, sw, w, t, sweeps.Outcome{Class: sweeps.ClassPreempted, ExitCode: -1, Message: "returned by " + w.Name + " before it was started"}, nil)
 }

@@ -97,7 +97,7 @@ func (f *floor) begin(w *floorWorker) {
 		w.waiting = slices.DeleteFunc(w.waiting, func(ref sweeps.AttemptRef) bool { return ref == next })
 		w.running = append(w.running, next)
 		f.begun = append(f.begun, next.Sweep)
-		if slices.ContainsFunc(f.order, func(sw *sweep) bool {
+		if slices.ContainsFunc(f.sweepOrder, func(sw *sweep) bool {
 			return sw.policy.Priority > f.sweeps[next.Sweep].policy.Priority && sw.plan.Size()-sw.Next >= int64(len(f.workers))
 		}) {
 			f.jumped = append(f.jumped, next.Sweep)
@@ -189,7 +189,7 @@ func TestPriorityGoesBeforeWhatIsQueued(t *testing.T) {
 				if others > 0 || f.recalls > c.recalls {
 					t.Errorf("before the last of %d trials %d of a lower priority began, %d were recalled: %v", c.high, others, f.recalls, f.begun)
 				}
-				f.ends("low", int(c.low)-count(f.begun, func(id sweeps.SweepID) bool { return id == "low" }))
+				f.ends("low", int(c.low)-countFunc(f.begun, func(id sweeps.SweepID) bool { return id == "low" }))
 			}
 			for name, priority := range map[string]int{"equal": 0, "lower": -1} {
 				f := newFloor(t, c.workers...)
@@ -202,7 +202,7 @@ func TestPriorityGoesBeforeWhatIsQueued(t *testing.T) {
 					t.Errorf("for a sweep of %s priority, %d trials were recalled", name, f.recalls-before)
 				}
 				if priority < 0 {
-					rest := int(c.low) - count(f.begun, func(id sweeps.SweepID) bool { return id == "first" })
+					rest := int(c.low) - countFunc(f.begun, func(id sweeps.SweepID) bool { return id == "first" })
 					if others := f.ends("first", rest); others > 0 {
 						t.Errorf("before the last of the first sweep, %d of a lower priority began", others)
 					}
@@ -221,7 +221,7 @@ func TestPriorityWhileARecallIsOnItsWay(t *testing.T) {
 	w := f.workers[0]
 	f.step(submission("high", 3, Policy{Priority: 1}))
 	f.assign() // two trials are recalled for two, which are on their way
-	if n := count(f.mail, func(e Effect) bool { _, is := e.(Recall); return is }); n != 2 || len(f.mail) != 4 {
+	if n := countFunc(f.mail, func(e Effect) bool { _, is := e.(Recall); return is }); n != 2 || len(f.mail) != 4 {
 		t.Errorf("it says %v", f.mail)
 	}
 	f.step(submission("highest", 1, Policy{Priority: 2}))

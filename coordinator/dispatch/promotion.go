@@ -22,7 +22,7 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 	}
 	stalled := r.Stalled && !r.Local && (out.Class == sweeps.ClassExit || out.Class == sweeps.ClassSignal)
 	if t.Lineage.Resume == sweeps.ResumeFailed && stalled { // the checkpoint was not to blame
-		s.withdraw(sw, t, sweeps.WarnFromScratch)
+		s.withdrawWarning(sw, t, sweeps.WarnFromScratch)
 	}
 	if t.Lineage.Resume != sweeps.ResumeExpected {
 		return out, false
@@ -38,7 +38,7 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 		if out.OK() {
 			out.Class, out.Message = sweeps.ClassExit, problem
 		}
-	case stalled && resumesInherited(t):
+	case stalled && resumesInheritedCheckpoint(t):
 		verdict, problem = sweeps.ResumeFailed, fmt.Sprintf("failed to continue the trial that was promoted (%s)", out.Describe())
 	default:
 		return out, false
@@ -49,14 +49,14 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 		problem += ", so it runs from the beginning, as later promotions do unless one has resumed"
 	}
 	s.recordWarnings(sw, t, out)
-	setResume(t, verdict)
+	setResumeState(t, verdict)
 	t.Why += whyFromScratch
 	retireOwnCheckpoints(t)
 	for i := range t.Checkpoints {
 		t.Checkpoints[i].Failed = true
 	}
 	t.Trained = 0
-	unrank(sw.Sweep, t.Index)
+	removeFromBestCheckpoints(sw.Sweep, t.Index)
 	s.markDirty(sw)
 	s.warn(sw, t, sweeps.Warning{
 		Kind:    sweeps.WarnFromScratch,
@@ -68,19 +68,19 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 
 // recheckPromotion withdraws the verdict on a promoted trial that begins with its inherited checkpoint again, such as after a rerun.
 func (s *State) recheckPromotion(sw *sweep, t *sweeps.Trial) {
-	if t.Lineage != nil && t.Lineage.Resume > sweeps.ResumeExpected && resumesInherited(t) {
-		setResume(t, sweeps.ResumeExpected)
+	if t.Lineage != nil && t.Lineage.Resume > sweeps.ResumeExpected && resumesInheritedCheckpoint(t) {
+		setResumeState(t, sweeps.ResumeExpected)
 		t.Why = strings.TrimSuffix(t.Why, whyFromScratch)
-		s.withdraw(sw, t, sweeps.WarnFromScratch)
+		s.withdrawWarning(sw, t, sweeps.WarnFromScratch)
 	}
 }
 
-func resumesInherited(t *sweeps.Trial) bool {
+func resumesInheritedCheckpoint(t *sweeps.Trial) bool {
 	i := t.ResumePoint()
 	return i >= 0 && t.Checkpoints[i].Attempt == 0
 }
 
-func setResume(t *sweeps.Trial, state sweeps.ResumeState) {
+func setResumeState(t *sweeps.Trial, state sweeps.ResumeState) {
 	lineage := *t.Lineage // a record that is being written may share it
 	lineage.Resume = state
 	t.Lineage = &lineage

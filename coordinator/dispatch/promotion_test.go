@@ -48,7 +48,7 @@ func TestVoidPromotionRunsFromTheBeginning(t *testing.T) {
 		trial = *running
 		var said []string
 		for attempt := range strings.FieldsSeq(c.attempts) {
-			from, ref := "-", refOf(&trial)
+			from, ref := "-", latestAttemptRef(&trial)
 			if i := trial.ResumePoint(); i >= 0 {
 				from = trial.Checkpoints[i].Digest
 			}

@@ -19,16 +19,16 @@ type proposal struct {
 	exhausted bool
 }
 
-// proposed returns the trial that was proposed for the cursor; false if there is none yet.
-func (s *State) proposed(sw *sweep) (candidate, bool) {
+// takeOrRequestProposal returns the trial that was proposed for the cursor; false if there is none yet.
+func (s *State) takeOrRequestProposal(sw *sweep) (candidate, bool) {
 	if a := sw.proposal.answer; a != nil {
 		sw.proposal = proposal{}
 		return *a, true
 	}
 	if sw.proposal.question == 0 && (sw.proposesAhead(2) || !s.waitsForResults(sw)) {
-		s.questions++
-		sw.proposal.question = s.questions
-		s.send(Propose{Sweep: sw.ID, Index: sw.Next, Question: s.questions})
+		s.lastQuestion++
+		sw.proposal.question = s.lastQuestion
+		s.send(Propose{Sweep: sw.ID, Index: sw.Next, Question: s.lastQuestion})
 	}
 	return candidate{}, false
 }
@@ -39,7 +39,7 @@ func (s *State) waitsForResults(sw *sweep) bool {
 	if sw.policy.NeedsOf != nil && sw.Largest.IsZero() && len(sw.running) == 0 {
 		return false // a launcher needs a request to size the first worker
 	}
-	return len(s.order) == 1 && s.smallestRequest(sw).free.first(func(w *worker) bool { return s.mayTake(w, sw) }) == nil
+	return len(s.sweepOrder) == 1 && s.smallestRequest(sw).freeWorkers.firstMatch(func(w *worker) bool { return s.mayAssignTo(w, sw) }) == nil
 }
 
 // briefTrial is the longest trial for which a proposal's delay matters more than one additional result.
@@ -48,27 +48,27 @@ const briefTrial = 2 * time.Second
 // proposesAhead reports whether the next proposal is computed while trials run, and is used even though one of them has ended since.
 // A search with one slot never does that, so its trials do not depend on timing. running is how many trials must be running.
 func (sw *sweep) proposesAhead(running int) bool {
-	return sw.policy.ProposesAhead && len(sw.running) >= running && sw.longest > 0 && sw.longest <= briefTrial
+	return sw.policy.ProposesAhead && len(sw.running) >= running && sw.longestTrial > 0 && sw.longestTrial <= briefTrial
 }
 
-// renewProposal drops a proposal that does not consider the trial that has just ended. If requests depend on the parameters, a proposal
+// invalidateProposal drops a proposal that does not consider the trial that has just ended. If requests depend on the parameters, a proposal
 // that waits for room becomes a pending trial instead. Otherwise large configurations would be redrawn until a small one fits.
-func (s *State) renewProposal(sw *sweep) {
-	sw.round = 0
+func (s *State) invalidateProposal(sw *sweep) {
+	sw.roundQuestion = 0
 	if sw.policy.Searches {
 		if sw.head != nil && sw.policy.NeedsOf != nil {
-			s.recordHead(sw)
+			s.makeHeadPending(sw)
 		}
 		sw.proposal, sw.head = proposal{}, nil
-		s.settled = false
+		s.nothingToAssign = false
 	}
 }
 
-// noteRerun lets a search that promotes go beyond its planned number of trials. A trial that ran again may now be among the
+// allowExtraPromotions lets a search that promotes go beyond its planned number of trials. A trial that ran again may now be among the
 // best of a rung whose promotions are used up.
-func (sw *sweep) noteRerun(t *sweeps.Trial) {
+func (sw *sweep) allowExtraPromotions(t *sweeps.Trial) {
 	if sw.policy.Promotes && t.State == sweeps.TrialFinished && (t.Attempt > 1 || t.Index >= sw.plan.Size()) {
-		sw.overtime = true
+		sw.mayExceedPlan = true
 	}
 }
 
@@ -91,13 +91,13 @@ func (s *State) onProposed(now time.Time, e Proposed) {
 	case errors.Is(e.Err, sweeps.ErrExcluded) && sw.policy.Promotes: // not closed, because the result of a rerun may deserve a promotion
 		sw.proposal = proposal{exhausted: true}
 	case errors.Is(e.Err, sweeps.ErrNotYet), errors.Is(e.Err, sweeps.ErrExcluded): // no point is left: the sweep ends with what runs
-		if sw.close(); sw.State == sweeps.SweepRunning {
+		if sw.closeCursor(); sw.State == sweeps.SweepRunning {
 			sw.Reason = exhaustedReason
 		}
 		s.markDirty(sw)
 	default:
-		sw.proposal.answer = &candidate{planned: e.Trial, err: e.Err}
+		sw.proposal.answer = &candidate{trial: e.Trial, err: e.Err}
 	}
-	s.advance(now, sw)
+	s.advanceCursor(now, sw)
 	s.endIfDone(now, sw)
 }

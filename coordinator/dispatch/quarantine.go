@@ -9,44 +9,44 @@ import (
 	"swath/sweeps"
 )
 
-// noteWorker tracks how attempts end on a worker. If trial after trial fails on it while trials of
+// recordWorkerOutcome tracks how attempts end on a worker. If trial after trial fails on it while trials of
 // the same sweep finish elsewhere, the worker does not fit the sweep: it may lack a package, or have a
 // broken driver. It is then excluded from the sweep, and the failures of its trials are taken back.
-func (s *State) noteWorker(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, charged bool) {
+func (s *State) recordWorkerOutcome(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, charged bool) {
 	if s.cfg.Quarantine == 0 || sw.State == sweeps.SweepCancelling || len(t.Machines) > 0 { // which of several machines is at fault is not known
 		return
 	}
-	rec := &sw.record
+	rec := &sw.workerHealth
 	if t.Outcome.OK() {
-		rec.pass(w, t)
-		w.unfit = unfit{}
+		rec.recordSuccess(w, t)
+		w.unfit = unfitEvidence{}
 		for _, other := range slices.Clone(rec.suspects) {
 			s.excludeIfBlamed(now, sw, other)
 		}
 		for _, x := range sw.Exclusions {
 			if other := s.workers[x.Worker]; other != nil && other.unfit.unproven == sw {
-				s.blame(now, sw, other, x.Error)
+				s.blameWorker(now, sw, other, x.Error)
 			}
 		}
 		return
 	}
-	is, unsure := w.faulty(now, t, charged)
-	if !is {
+	isFault, unsure := w.mayBeAtFault(now, t, charged)
+	if !isFault {
 		return
 	}
 	if w.blamed || sw.excludes(w) {
-		s.uncharge(now, sw, w, t) // the trial was already on the worker
+		s.refundRetry(now, sw, w, t) // the trial was already on the worker
 		return
 	}
-	if rec.finishers[w.ID] {
-		rec.noteOwnError(t)
+	if rec.successfulWorkers[w.ID] {
+		rec.recordTrialError(t)
 	}
 	st := rec.streaks[w]
 	switch {
 	case st == nil:
-		st = &streak{begun: now, passed: rec.passed}
+		st = &failureStreak{startedAt: now, successesAtStart: rec.successCount}
 		if rec.streaks == nil {
-			rec.streaks = map[*worker]*streak{}
+			rec.streaks = map[*worker]*failureStreak{}
 		}
 		rec.streaks[w] = st
 	case slices.Contains(st.trials, t):
@@ -55,8 +55,8 @@ func (s *State) noteWorker(now time.Time, sw *sweep, w *worker, t *sweeps.Trial,
 		st.trials = slices.Delete(st.trials, 0, 1)
 	}
 	st.length++
-	st.unsure = st.unsure || unsure
-	st.trials, st.last = append(st.trials, t), t.Outcome.Describe()
+	st.mayBeTrialFault = st.mayBeTrialFault || unsure
+	st.trials, st.lastError = append(st.trials, t), t.Outcome.Describe()
 	if st.length >= int64(s.cfg.Quarantine) && !st.suspect {
 		st.suspect = true
 		rec.suspects = append(rec.suspects, w)
@@ -64,8 +64,8 @@ func (s *State) noteWorker(now time.Time, sw *sweep, w *worker, t *sweeps.Trial,
 	s.excludeIfBlamed(now, sw, w)
 }
 
-// unfit has the exclusions of a worker since it last finished a trial.
-type unfit struct {
+// unfitEvidence has the exclusions of a worker since it last finished a trial.
+type unfitEvidence struct {
 	proven   bool   // it failed the trials of a sweep that finished others elsewhere
 	user     string // of the first such sweep
 	unproven *sweep // the latest sweep that excluded it without such a proof
@@ -77,41 +77,41 @@ func (s *State) excludeIfBlamed(now time.Time, sw *sweep, w *worker) {
 	if st == nil || sw.failsOnSomeGPUs(w) {
 		return
 	}
-	available := func(other *worker) bool { return other != w && !s.avoids(sw, other) }
+	available := func(other *worker) bool { return other != w && !s.avoidsWorker(sw, other) }
 	switch {
-	case sw.blames(st, int64(s.cfg.Quarantine)):
-		s.exclude(now, sw, w)
-		s.blame(now, sw, w, st.last)
-	case w.unfit.proven && st.suspect && !sw.finishers[w.ID] && sw.request.suited.first(available) != nil:
+	case sw.isWorkerAtFault(st, int64(s.cfg.Quarantine)):
+		s.excludeWorker(now, sw, w)
+		s.blameWorker(now, sw, w, st.lastError)
+	case w.unfit.proven && st.suspect && !sw.successfulWorkers[w.ID] && sw.request.suitableWorkers.firstMatch(available) != nil:
 		// The healthy workers may be busy with other sweeps, so that this one would never get its own proof.
-		s.exclude(now, sw, w)
+		s.excludeWorker(now, sw, w)
 		w.unfit.unproven = sw
 	}
 }
 
-// blame records that the worker fails trials that finish elsewhere. One user's missing package must not take a worker from everybody, so
+// blameWorker records that the worker fails trials that finish elsewhere. One user's missing package must not take a worker from everybody, so
 // it is cordoned only if it has failed another user's sweep too.
-func (s *State) blame(now time.Time, sw *sweep, w *worker, lastError string) {
-	w.unfit = unfit{proven: true, user: cmp.Or(w.unfit.user, sw.By)}
+func (s *State) blameWorker(now time.Time, sw *sweep, w *worker, lastError string) {
+	w.unfit = unfitEvidence{proven: true, user: cmp.Or(w.unfit.user, sw.By)}
 	if sw.By == "" || sw.By == w.unfit.user || w.blamed {
 		return
 	}
 	w.blamed = true
 	s.cordon(w, "the trials of several users failed on this worker while others finished on other workers; the last error: "+lastError)
 	s.index.update(w)
-	for _, other := range s.order {
+	for _, other := range s.sweepOrder {
 		if st := other.streaks[w]; st != nil {
 			for _, t := range st.trials {
-				s.uncharge(now, other, w, t)
+				s.refundRetry(now, other, w, t)
 			}
 		}
 	}
 	s.clearStreaks(w)
 }
 
-// uncharge undoes the charge of a failure that was the worker's fault, and gives the trial
+// refundRetry undoes the charge of a failure that was the worker's fault, and gives the trial
 // another attempt if the failure was its last.
-func (s *State) uncharge(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) {
+func (s *State) refundRetry(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) {
 	if t.Worker != w.ID || t.Ended.IsZero() || s.sweeps[sw.ID] != sw || sw.State == sweeps.SweepCancelling || sw.Enough {
 		return // it runs elsewhere by now, or nobody waits for it
 	}
@@ -119,7 +119,7 @@ func (s *State) uncharge(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) {
 	case sweeps.TrialPending:
 		sw.waiting.remove(t)
 	case sweeps.TrialFailed:
-		s.move(sw, t, sweeps.TrialPending)
+		s.setTrialState(sw, t, sweeps.TrialPending)
 	default:
 		return
 	}
@@ -134,16 +134,16 @@ func (s *State) uncharge(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) {
 
 // clearStreaks forgets all streaks of a worker.
 func (s *State) clearStreaks(w *worker) {
-	for _, sw := range s.order {
-		sw.clear(w)
-		sw.gpus.drop(func(st *gpuStreak) bool { return st.worker == w })
-		s.avoidGPUs(sw)
+	for _, sw := range s.sweepOrder {
+		sw.clearStreak(w)
+		sw.gpus.dropStreaks(func(st *gpuStreak) bool { return st.worker == w })
+		s.updateAvoidedGPUs(sw)
 	}
 }
 
 // cordon gives a worker no more trials. The worker finishes its running trials; its queued ones are recalled.
 func (s *State) cordon(w *worker, why string) {
-	w.cordoned = why
+	w.cordonReason = why
 	s.dirtyCordons[w.ID] = w
 	s.recallQueued(w, anyTrial)
 }
@@ -154,20 +154,20 @@ func (s *State) onAdmit(e Admit) error {
 		return fmt.Errorf("%w: no worker %q", sweeps.ErrNotFound, e.Worker)
 	}
 	s.clearStreaks(w)
-	w.cordoned = ""
+	w.cordonReason = ""
 	w.blamed = false
-	w.unfit = unfit{}
+	w.unfit = unfitEvidence{}
 	if e.Admit {
-		s.returnGPUs(func(f sweeps.GPUFault) bool { return w.offersDevice(f.Device) })
-		for _, sw := range s.order {
-			s.readmit(sw, func(x sweeps.Exclusion) bool { return x.Worker == w.ID })
+		s.returnGPUsToService(func(f sweeps.GPUFault) bool { return w.offersDevice(f.Device) })
+		for _, sw := range s.sweepOrder {
+			s.liftExclusions(sw, func(x sweeps.Exclusion) bool { return x.Worker == w.ID })
 		}
 	}
 	s.dirtyCordons[w.ID] = w
 	switch {
 	case !e.Admit:
 		s.cordon(w, "drained by a user")
-	case w.lease.IsZero() && len(w.running) == 0:
+	case w.leaseEnd.IsZero() && len(w.running) == 0:
 		s.removeWorker(w) // it was in memory only because it was cordoned
 	}
 	s.index.update(w)
@@ -179,6 +179,6 @@ func (s *State) onAdmit(e Admit) error {
 func (s *State) RestoreCordons(list []Cordoned) {
 	for _, a := range list {
 		w := s.addWorker(a.Worker, a.Name)
-		w.cordoned, w.blamed = a.Why, a.Blamed
+		w.cordonReason, w.blamed = a.Why, a.Blamed
 	}
 }

@@ -68,7 +68,7 @@ func (f *fleet) run(subs ...Submit) *fleet {
 				}
 			}
 		}
-		f.now = latest(f.now, next)
+		f.now = maxTime(f.now, next)
 		if f.now.Sub(begun) > time.Hour {
 			f.t.Fatal("the sweeps do not end")
 		}

@@ -11,17 +11,17 @@ import (
 	"swath/sweeps"
 )
 
-// ledger holds per-user usage. Changes carries it to the store, a day at a time.
-type ledger struct {
-	fresh map[ownedDay]*sweeps.PersonDay // since the last TakeChanges
-	today day
-	month string                   // such as 2026-12
-	gpus  map[string]time.Duration // GPU time of the trials that ended in the month, by user
+// usageLedger holds per-user usage. Changes carries it to the store, a day at a time.
+type usageLedger struct {
+	unsavedUsage map[userDay]*sweeps.PersonDay // since the last TakeChanges
+	today        day
+	month        string                   // such as 2026-12
+	gpuTime      map[string]time.Duration // GPU time of the trials that ended in the month, by user
 	// chargedUntil has the running attempts that were presumed lost and charged then. It is not stored, so a restart counts that time twice.
 	chargedUntil map[sweeps.TrialKey]time.Time
 }
 
-type ownedDay struct{ day, by string }
+type userDay struct{ day, user string }
 
 // day is a day with its name, such as 2026-12-21, and the instants at which it begins and ends.
 type day struct {
@@ -41,60 +41,60 @@ func dayOf(t time.Time) day {
 	return day{sweeps.DayOf(t), midnight(0), midnight(1)}
 }
 
-func (d day) has(t time.Time) bool { return !t.Before(d.begins) && t.Before(d.ends) }
+func (d day) contains(t time.Time) bool { return !t.Before(d.begins) && t.Before(d.ends) }
 
 // RestoreUsage tells the dispatcher how many GPU hours each user had used before the coordinator started.
 func (s *State) RestoreUsage(now time.Time, list []sweeps.PersonDay) {
-	s.ledger.turn(now)
+	s.ledger.advanceDay(now)
 	for _, u := range list {
-		s.ledger.spend(u.Day, u.By, u.GPUs)
+		s.ledger.addGPUTime(u.Day, u.By, u.GPUs)
 	}
 }
 
-// turn begins a new day, and a new month, if the present one is over.
-func (l *ledger) turn(now time.Time) {
-	if l.today.has(now) {
+// advanceDay begins a new day, and a new month, if the present one is over.
+func (l *usageLedger) advanceDay(now time.Time) {
+	if l.today.contains(now) {
 		return
 	}
 	l.today = dayOf(now)
 	if month := now.Format("2006-01"); l.month != month {
-		l.month, l.gpus = month, map[string]time.Duration{}
+		l.month, l.gpuTime = month, map[string]time.Duration{}
 	}
 }
 
-func (l *ledger) spend(day, by string, gpus time.Duration) {
+func (l *usageLedger) addGPUTime(day, by string, gpus time.Duration) {
 	if len(day) > 7 && day[:7] == l.month {
-		l.gpus[by] += gpus
+		l.gpuTime[by] += gpus
 	}
 }
 
 // unchargedSince returns the time from which a trial's latest attempt is still to be charged.
-func (l *ledger) unchargedSince(t *sweeps.Trial) time.Time {
-	return latest(t.Started, l.chargedUntil[t.TrialKey])
+func (l *usageLedger) unchargedSince(t *sweeps.Trial) time.Time {
+	return maxTime(t.Started, l.chargedUntil[t.TrialKey])
 }
 
-// charge records what an attempt that has ended used, on each day that it ran.
-func (s *State) charge(now time.Time, sw *sweep, t *sweeps.Trial, slots int, gpus float64) {
+// recordUsage records what an attempt that has ended used, on each day that it ran.
+func (s *State) recordUsage(now time.Time, sw *sweep, t *sweeps.Trial, slots int, gpus float64) {
 	l := &s.ledger
 	since := l.unchargedSince(t)
 	delete(l.chargedUntil, t.TrialKey)
 	if t.Started.IsZero() {
 		return
 	}
-	l.turn(now)
+	l.advanceDay(now)
 	on := func(d day) *sweeps.PersonDay {
-		key := ownedDay{d.name, sw.By}
-		if l.fresh == nil {
-			l.fresh = map[ownedDay]*sweeps.PersonDay{}
+		key := userDay{d.name, sw.By}
+		if l.unsavedUsage == nil {
+			l.unsavedUsage = map[userDay]*sweeps.PersonDay{}
 		}
-		if l.fresh[key] == nil {
-			l.fresh[key] = &sweeps.PersonDay{By: sw.By, Day: d.name}
+		if l.unsavedUsage[key] == nil {
+			l.unsavedUsage[key] = &sweeps.PersonDay{By: sw.By, Day: d.name}
 		}
-		return l.fresh[key]
+		return l.unsavedUsage[key]
 	}
 	d := l.today
 	for from := since; from.Before(t.Ended); from = d.ends {
-		if !d.has(from) {
+		if !d.contains(from) {
 			d = dayOf(from.In(now.Location()))
 		}
 		to := t.Ended
@@ -103,34 +103,34 @@ func (s *State) charge(now time.Time, sw *sweep, t *sweeps.Trial, slots int, gpu
 		}
 		ran, u := to.Sub(from), on(d)
 		u.Slots += ran * time.Duration(slots)
-		u.GPUs += scale(ran, gpus)
-		l.spend(d.name, sw.By, scale(ran, gpus))
+		u.GPUs += scaleDuration(ran, gpus)
+		l.addGPUTime(d.name, sw.By, scaleDuration(ran, gpus))
 	}
 	if t.State.Terminal() {
-		if !d.has(t.Ended) {
+		if !d.contains(t.Ended) {
 			d = dayOf(t.Ended.In(now.Location()))
 		}
 		on(d).Trials++
 	}
 }
 
-func scale(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by) }
+func scaleDuration(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by) }
 
 // takeUsage returns what was used since the last call.
 func (s *State) takeUsage() (list []sweeps.PersonDay) {
-	for _, key := range slices.SortedFunc(maps.Keys(s.ledger.fresh), func(a, b ownedDay) int {
-		return cmp.Or(cmp.Compare(a.day, b.day), cmp.Compare(a.by, b.by))
+	for _, key := range slices.SortedFunc(maps.Keys(s.ledger.unsavedUsage), func(a, b userDay) int {
+		return cmp.Or(cmp.Compare(a.day, b.day), cmp.Compare(a.user, b.user))
 	}) {
-		list = append(list, *s.ledger.fresh[key])
+		list = append(list, *s.ledger.unsavedUsage[key])
 	}
-	clear(s.ledger.fresh)
+	clear(s.ledger.unsavedUsage)
 	return list
 }
 
-// gpusOf is how many GPUs a running trial has; a share counts as a part.
-func (s *State) gpusOf(t *sweeps.Trial) (n float64) {
+// countGPUsOf is how many GPUs a running trial has; a share counts as a part.
+func (s *State) countGPUsOf(t *sweeps.Trial) (n float64) {
 	for _, m := range machinesOf(t) {
-		n += sweeps.CountGPUs(s.workers[m.Worker].places[t.TrialKey])
+		n += sweeps.CountGPUs(s.workers[m.Worker].gpuShares[t.TrialKey])
 	}
 	return n
 }
@@ -138,7 +138,7 @@ func (s *State) gpusOf(t *sweeps.Trial) (n float64) {
 // Using returns what the running trials of each user have now, and used since an instant.
 func (s *State) Using(now, since time.Time) map[string]*sweeps.PersonUsage {
 	using := map[string]*sweeps.PersonUsage{}
-	for _, sw := range s.order {
+	for _, sw := range s.sweepOrder {
 		if using[sw.By] == nil {
 			using[sw.By] = &sweeps.PersonUsage{PersonDay: sweeps.PersonDay{By: sw.By}}
 		}
@@ -147,12 +147,12 @@ func (s *State) Using(now, since time.Time) map[string]*sweeps.PersonUsage {
 			if s.workers[t.Worker].isQueued(t) {
 				continue
 			}
-			gpus, slots := s.gpusOf(t), places(sw.requestOf(t).needs)
+			gpus, slots := s.countGPUsOf(t), slotCost(sw.requestOf(t).needs)
 			u.SlotsNow += slots
 			u.GPUsNow += gpus
-			if ran := now.Sub(latest(s.ledger.unchargedSince(t), since)); !t.Started.IsZero() && ran > 0 {
+			if ran := now.Sub(maxTime(s.ledger.unchargedSince(t), since)); !t.Started.IsZero() && ran > 0 {
 				u.Slots += ran * time.Duration(slots)
-				u.GPUs += scale(ran, gpus)
+				u.GPUs += scaleDuration(ran, gpus)
 			}
 		}
 	}
@@ -167,83 +167,83 @@ func (c Config) QuotaOf(by string) sweeps.Quota {
 	return c.Quotas[sweeps.Everybody]
 }
 
-// countLimited computes the usage of users with quotas. It looks at their running trials only if there are limits on GPUs.
-func (s *State) countLimited(now time.Time) {
-	s.gpus = nil
+// updateGPUUsage computes the usage of users with quotas. It looks at their running trials only if there are limits on GPUs.
+func (s *State) updateGPUUsage(now time.Time) {
+	s.gpuUsage = nil
 	for _, l := range s.cfg.Quotas {
 		if l.GPUs > 0 || l.GPUHours > 0 {
-			s.ledger.turn(now)
+			s.ledger.advanceDay(now)
 			begun, _ := time.ParseInLocation("2006-01", s.ledger.month, now.Location())
-			s.gpus = s.Using(now, begun)
+			s.gpuUsage = s.Using(now, begun)
 			return
 		}
 	}
 }
 
-// limited says which limit keeps the sweep's user from another trial of it; empty if none does.
-func (s *State) limited(sw *sweep) string {
+// quotaBlockReason says which limit keeps the sweep's user from another trial of it; empty if none does.
+func (s *State) quotaBlockReason(sw *sweep) string {
 	if len(s.cfg.Quotas) == 0 {
 		return ""
 	}
-	why, _ := s.overQuota(sw)
+	why, _ := s.quotaViolation(sw)
 	if why != "" {
 		return why
 	}
 	// Otherwise small trials of a lower priority would always take what a large one waits for.
-	for _, other := range s.order {
-		if other.By == sw.By && other.policy.Priority > sw.policy.Priority && other.hasMore() && !other.full() && s.handsOut(other) {
-			if _, passes := s.overQuota(other); passes {
-				return fmt.Sprintf("sweep %s of priority %d waits for the same quota of %s", other.Name, other.policy.Priority, nameOf(sw.By))
+	for _, other := range s.sweepOrder {
+		if other.By == sw.By && other.policy.Priority > sw.policy.Priority && other.hasUnassignedTrials() && !other.isAtMaxConcurrent() && s.isDispatching(other) {
+			if _, passes := s.quotaViolation(other); passes {
+				return fmt.Sprintf("sweep %s of priority %d waits for the same quota of %s", other.Name, other.policy.Priority, userDisplayName(sw.By))
 			}
 		}
 	}
 	return ""
 }
 
-// overQuota says which limit a trial of the sweep would break now; empty if none. passes reports whether the user is
+// quotaViolation says which limit a trial of the sweep would break now; empty if none. passes reports whether the user is
 // below the limit again when enough trials have ended.
-func (s *State) overQuota(sw *sweep) (why string, passes bool) {
-	l, who := s.cfg.QuotaOf(sw.By), nameOf(sw.By)
-	if has, wants := s.people[sw.By].slots, sw.places(); l.Slots > 0 && has+wants > l.Slots {
-		return fmt.Sprintf("%s has %s, a trial of the sweep needs %d, and the quota is %d", who, plural.Count(has, "slot"), wants, l.Slots), wants <= l.Slots
+func (s *State) quotaViolation(sw *sweep) (why string, isTemporary bool) {
+	quota, who := s.cfg.QuotaOf(sw.By), userDisplayName(sw.By)
+	if has, wants := s.userShares[sw.By].slots, sw.nextSlotCost(); quota.Slots > 0 && has+wants > quota.Slots {
+		return fmt.Sprintf("%s has %s, a trial of the sweep needs %d, and the quota is %d", who, plural.Count(has, "slot"), wants, quota.Slots), wants <= quota.Slots
 	}
-	wants := sw.wantsGPUs(sw.request.needs)
-	if wants == 0 || (l.GPUs == 0 && l.GPUHours == 0) {
+	wants := sw.gpusPerTrial(sw.request.needs)
+	if wants == 0 || (quota.GPUs == 0 && quota.GPUHours == 0) {
 		return "", false
 	}
 	var has sweeps.PersonUsage
-	if u := s.gpus[sw.By]; u != nil {
+	if u := s.gpuUsage[sw.By]; u != nil {
 		has = *u
 	}
-	if used := (has.GPUs + s.ledger.gpus[sw.By]).Hours(); l.GPUHours > 0 && used >= l.GPUHours {
-		return fmt.Sprintf("%s has used %.1f GPU hours this month, and the quota is %.6g", who, used, l.GPUHours), false
+	if used := (has.GPUs + s.ledger.gpuTime[sw.By]).Hours(); quota.GPUHours > 0 && used >= quota.GPUHours {
+		return fmt.Sprintf("%s has used %.1f GPU hours this month, and the quota is %.6g", who, used, quota.GPUHours), false
 	}
-	if l.GPUs > 0 && has.GPUsNow+wants > l.GPUs+rounding {
-		return fmt.Sprintf("%s has %.3g GPUs, a trial of the sweep needs %.3g, and the quota is %.3g", who, has.GPUsNow, wants, l.GPUs), wants <= l.GPUs+rounding
+	if quota.GPUs > 0 && has.GPUsNow+wants > quota.GPUs+gpuShareTolerance {
+		return fmt.Sprintf("%s has %.3g GPUs, a trial of the sweep needs %.3g, and the quota is %.3g", who, has.GPUsNow, wants, quota.GPUs), wants <= quota.GPUs+gpuShareTolerance
 	}
 	return "", false
 }
 
-// rounding is the tolerance for sums of GPU shares.
-const rounding = 1e-6
+// gpuShareTolerance is the tolerance for sums of GPU shares.
+const gpuShareTolerance = 1e-6
 
 // exceedsQuota reports whether a request alone is more than the sweep's user may have.
 func (s *State) exceedsQuota(sw *sweep, needs sweeps.Resources) bool {
-	l := s.cfg.QuotaOf(sw.By)
-	tooManySlots := l.Slots > 0 && places(needs) > l.Slots
-	tooManyGPUs := l.GPUs > 0 && sw.wantsGPUs(needs) > l.GPUs+rounding
+	quota := s.cfg.QuotaOf(sw.By)
+	tooManySlots := quota.Slots > 0 && slotCost(needs) > quota.Slots
+	tooManyGPUs := quota.GPUs > 0 && sw.gpusPerTrial(needs) > quota.GPUs+gpuShareTolerance
 	return tooManySlots || tooManyGPUs
 }
 
-// wantsGPUs is how many GPUs a trial of the sweep gets. If the file only names GPU memory, a whole one is assumed.
-func (sw *sweep) wantsGPUs(needs sweeps.Resources) float64 {
-	if !needs.WantsGPU() && (len(sw.request.suited.list) == 0 || !sw.request.suited.list[0].w.implied(needs)) {
+// gpusPerTrial is how many GPUs a trial of the sweep gets. If the file only names GPU memory, a whole one is assumed.
+func (sw *sweep) gpusPerTrial(needs sweeps.Resources) float64 {
+	if !needs.WantsGPU() && (len(sw.request.suitableWorkers.list) == 0 || !sw.request.suitableWorkers.list[0].w.impliesGPU(needs)) {
 		return 0
 	}
 	if needs.GPUs == 0 {
 		needs.GPUs = 1
 	}
-	return needs.GPUs * float64(sw.machines())
+	return needs.GPUs * float64(sw.machinesPerTrial())
 }
 
 // Limited reports which quota each user has reached, if any.
@@ -252,9 +252,9 @@ func (s *State) Limited() map[sweeps.SweepID]string {
 		return nil
 	}
 	why := map[sweeps.SweepID]string{}
-	for _, sw := range s.order {
-		if s.handsOut(sw) && sw.hasMore() {
-			if text := s.limited(sw); text != "" {
+	for _, sw := range s.sweepOrder {
+		if s.isDispatching(sw) && sw.hasUnassignedTrials() {
+			if text := s.quotaBlockReason(sw); text != "" {
 				why[sw.ID] = text
 			}
 		}

@@ -34,7 +34,7 @@ func TestRemeasuringChangesOnlyTheAttemptThatWasMeasured(t *testing.T) {
 func TestEachTimeoutMovesATrialToTheNextLimit(t *testing.T) {
 	p, trial := Policy{Timeouts: []time.Duration{time.Minute, time.Hour}}, &sweeps.Trial{}
 	for i, want := range []time.Duration{time.Minute, time.Hour, time.Hour} {
-		if got, _ := p.limitOf(trial); got != want {
+		if got, _ := p.timeLimitOf(trial); got != want {
 			t.Errorf("after %d timeouts the limit is %s, want %s", i, got, want)
 		}
 		trial.Past = append(trial.Past, sweeps.PastAttempt{Outcome: sweeps.Outcome{Class: sweeps.ClassTimeout}})

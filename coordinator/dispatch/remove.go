@@ -11,7 +11,7 @@ import (
 // Here the removal is refused only while a reuse is not written yet. A sweep that was about
 // to reuse a result runs the trial itself.
 func (s *State) onRemove(e Remove) error {
-	sw, err := s.find(e.Sweep)
+	sw, err := s.findActiveSweep(e.Sweep)
 	if err != nil {
 		return err
 	}
@@ -23,7 +23,7 @@ func (s *State) onRemove(e Remove) error {
 			return fmt.Errorf("%w: another sweep is about to reuse a result of sweep %q; hint: try again", sweeps.ErrConflict, t.ReusedFrom.SweepName)
 		}
 	}
-	for _, other := range s.order {
+	for _, other := range s.sweepOrder {
 		for i, g := range other.window.trials {
 			if g.origin != nil && g.origin.ReusedFrom.Sweep == e.Sweep {
 				other.window.trials[i].origin = nil
@@ -31,7 +31,7 @@ func (s *State) onRemove(e Remove) error {
 		}
 	}
 	maps.DeleteFunc(s.names, func(_ string, id sweeps.SweepID) bool { return id == e.Sweep })
-	delete(s.known, e.Sweep)
-	s.removed = append(s.removed, e.Sweep)
+	delete(s.knownSweeps, e.Sweep)
+	s.removedSweeps = append(s.removedSweeps, e.Sweep)
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 // The trials of a sweep may differ in their requests: the sweep file computes them from the parameters, or a retry needs a whole GPU.
 // Such a sweep offers only its next trial: the first pending one that is due, or else the one at the cursor. That trial's request is the
 // sweep's request, so placement, reservations, fair share and quotas treat the sweep like any other. Nothing overtakes the trial, so a
-// large one cannot starve. Only a trial that fits no worker is skipped (aside.go).
+// large one cannot starve. Only a trial that fits no worker is skipped (deferredtrials.go).
 //
 // Requests are not stored. They are computed again from the parameters after a restart or an edit.
 
@@ -18,23 +18,25 @@ import (
 type requests struct {
 	request *request // of the next trial
 	base    *request // of [Policy.Needs]
-	// recent are the sweep's other requests in the index, the latest first. Adding one to the index visits every worker.
-	recent []*request
-	// own has the requests of the running trials that differ from base, by index. They are not in the index, because a continuous
+	// recentRequests are the sweep's other requests in the index, the latest first. Adding one to the index visits every worker.
+	recentRequests []*request
+	// byTrial has the requests of the running trials that differ from base, by index. They are not in the index, because a continuous
 	// search space has as many requests as trials.
-	own      map[int64]*request
-	occupied int // slots that the running trials count for
+	byTrial       map[int64]*request
+	occupiedSlots int // slots that the running trials count for
 	// If requests vary, the next trial is nextTrial, which is pending, or the sweep's head, or not known.
 	nextTrial  *sweeps.Trial
 	headIsNext bool
 	smallest   sweeps.Resources // of the requests that fit a worker so far
 }
 
-// maxRecent bounds a sweep's requests in the index, because each is updated whenever a worker changes.
-const maxRecent = 6
+// maxRecentRequests bounds a sweep's requests in the index, because each is updated whenever a worker changes.
+const maxRecentRequests = 6
 
-// varies reports whether the sweep's trials may differ in their requests.
-func (sw *sweep) varies() bool { return sw.policy.NeedsOf != nil || len(sw.waiting.wholeGPU) > 0 }
+// hasVaryingRequests reports whether the sweep's trials may differ in their requests.
+func (sw *sweep) hasVaryingRequests() bool {
+	return sw.policy.NeedsOf != nil || len(sw.waiting.wholeGPU) > 0
+}
 
 // nextIndex returns the index of the next trial, if requests vary and that trial is known.
 func (sw *sweep) nextIndex() (index int64, known bool) {
@@ -44,8 +46,8 @@ func (sw *sweep) nextIndex() (index int64, known bool) {
 	return sw.Next, sw.headIsNext
 }
 
-// declared returns what the sweep file requests for some parameters. With an error, it returns [Policy.Needs].
-func (p *Policy) declared(params sweeps.Params) (sweeps.Resources, error) {
+// declaredResources returns what the sweep file requests for some parameters. With an error, it returns [Policy.Needs].
+func (p *Policy) declaredResources(params sweeps.Params) (sweeps.Resources, error) {
 	if p.NeedsOf == nil {
 		return p.Needs, nil
 	}
@@ -56,9 +58,9 @@ func (p *Policy) declared(params sweeps.Params) (sweeps.Resources, error) {
 	return needs, nil
 }
 
-// requested returns what a trial takes of its worker.
-func (sw *sweep) requested(t *sweeps.Trial) sweeps.Resources {
-	needs, _ := sw.policy.declared(t.Params) // chooseNext fails the trial
+// requestedResources returns what a trial takes of its worker.
+func (sw *sweep) requestedResources(t *sweeps.Trial) sweeps.Resources {
+	needs, _ := sw.policy.declaredResources(t.Params) // updateNextRequest fails the trial
 	if sw.waiting.wholeGPU[t.Index] && needs.WantsGPU() {
 		needs.GPUs = max(needs.GPUs, 1)
 	}
@@ -67,7 +69,7 @@ func (sw *sweep) requested(t *sweeps.Trial) sweeps.Resources {
 
 // requestOf returns the request of a running trial.
 func (rs *requests) requestOf(t *sweeps.Trial) *request {
-	if r := rs.own[t.Index]; r != nil {
+	if r := rs.byTrial[t.Index]; r != nil {
 		return r
 	}
 	return rs.base
@@ -75,52 +77,52 @@ func (rs *requests) requestOf(t *sweeps.Trial) *request {
 
 // addRequest records the request of a trial that goes to a worker, and removeRequest forgets it.
 func (sw *sweep) addRequest(t *sweeps.Trial) {
-	needs := sw.requested(t)
-	sw.occupied += places(needs)
+	needs := sw.requestedResources(t)
+	sw.occupiedSlots += slotCost(needs)
 	if needs != sw.base.needs {
-		sw.own[t.Index] = &request{needs: needs, priority: sw.policy.Priority}
+		sw.byTrial[t.Index] = &request{needs: needs, priority: sw.policy.Priority}
 	}
 }
 
 func (sw *sweep) removeRequest(t *sweeps.Trial) {
-	sw.occupied -= places(sw.requestOf(t).needs)
-	delete(sw.own, t.Index)
+	sw.occupiedSlots -= slotCost(sw.requestOf(t).needs)
+	delete(sw.byTrial, t.Index)
 }
 
-// newRequests returns the requests of a sweep without running trials. The caller then calls [State.avoidGPUs].
+// newRequests returns the requests of a sweep without running trials. The caller then calls [State.updateAvoidedGPUs].
 func (s *State) newRequests(p Policy) requests {
-	base := s.index.acquire(p, nil, s.byID)
-	return requests{request: base, base: base, own: map[int64]*request{}}
+	base := s.index.acquire(p, nil, s.sortedWorkers)
+	return requests{request: base, base: base, byTrial: map[int64]*request{}}
 }
 
 // releaseRequests takes a sweep's requests out of the index.
 func (s *State) releaseRequests(r requests) {
 	s.index.release(r.base)
-	for _, other := range r.recent {
+	for _, other := range r.recentRequests {
 		s.index.release(other)
 	}
 }
 
-// indexed returns the index's request for a trial of the sweep.
-func (s *State) indexed(sw *sweep, needs sweeps.Resources) *request {
-	if needs == sw.base.needs && len(sw.avoided) == 0 {
+// indexedRequest returns the index's request for a trial of the sweep.
+func (s *State) indexedRequest(sw *sweep, needs sweeps.Resources) *request {
+	if needs == sw.base.needs && len(sw.avoidedGPUs) == 0 {
 		return sw.base
 	}
-	i := slices.IndexFunc(sw.recent, func(r *request) bool { return r.needs == needs && slices.Equal(r.avoided, sw.avoided) })
+	i := slices.IndexFunc(sw.recentRequests, func(r *request) bool { return r.needs == needs && slices.Equal(r.avoidedGPUs, sw.avoidedGPUs) })
 	if i < 0 {
 		p := sw.policy
 		p.Needs = needs
-		i, sw.recent = len(sw.recent), append(sw.recent, s.index.acquire(p, sw.avoided, s.byID))
+		i, sw.recentRequests = len(sw.recentRequests), append(sw.recentRequests, s.index.acquire(p, sw.avoidedGPUs, s.sortedWorkers))
 	}
-	r := sw.recent[i]
-	sw.recent = slices.Insert(slices.Delete(sw.recent, i, i+1), 0, r)
-	if len(sw.recent) > maxRecent {
-		oldest := maxRecent
-		if sw.recent[oldest] == sw.request {
+	r := sw.recentRequests[i]
+	sw.recentRequests = slices.Insert(slices.Delete(sw.recentRequests, i, i+1), 0, r)
+	if len(sw.recentRequests) > maxRecentRequests {
+		oldest := maxRecentRequests
+		if sw.recentRequests[oldest] == sw.request {
 			oldest--
 		}
-		s.index.release(sw.recent[oldest])
-		sw.recent = slices.Delete(sw.recent, oldest, oldest+1)
+		s.index.release(sw.recentRequests[oldest])
+		sw.recentRequests = slices.Delete(sw.recentRequests, oldest, oldest+1)
 	}
 	return r
 }
@@ -128,89 +130,89 @@ func (s *State) indexed(sw *sweep, needs sweeps.Resources) *request {
 // smallestRequest returns the request that stands for a trial that is not known yet.
 func (s *State) smallestRequest(sw *sweep) *request {
 	if !sw.smallest.IsZero() {
-		if r := s.indexed(sw, sw.smallest); r.suited.Len() > 0 {
+		if r := s.indexedRequest(sw, sw.smallest); r.suitableWorkers.Len() > 0 {
 			return r
 		}
 	}
-	return s.indexed(sw, sw.policy.Needs)
+	return s.indexedRequest(sw, sw.policy.Needs)
 }
 
-// chooseNext makes the request of the sweep's next trial the sweep's request.
-func (s *State) chooseNext(now time.Time, sw *sweep) {
+// updateNextRequest makes the request of the sweep's next trial the sweep's request.
+func (s *State) updateNextRequest(now time.Time, sw *sweep) {
 	sw.nextTrial, sw.headIsNext = nil, false
-	if !sw.varies() || !s.findNext(now, sw) {
+	if !sw.hasVaryingRequests() || !s.findNextTrial(now, sw) {
 		sw.request = s.smallestRequest(sw)
 	}
-	s.reportAside(sw)
+	s.updateSetAsideSummary(sw)
 }
 
-// findNext reports whether a sweep whose requests vary has a next trial. It skips the trials that cannot run.
-func (s *State) findNext(now time.Time, sw *sweep) bool {
-	for s.handsOut(sw) && !sw.full() {
+// findNextTrial reports whether a sweep whose requests vary has a next trial. It skips the trials that cannot run.
+func (s *State) findNextTrial(now time.Time, sw *sweep) bool {
+	for s.isDispatching(sw) && !sw.isAtMaxConcurrent() {
 		t := sw.waiting.firstDue(now)
-		if t == nil && len(sw.waiting.aside) < maxAside {
-			s.advance(now, sw)
+		if t == nil && len(sw.waiting.setAsideQueue) < maxSetAside {
+			s.advanceCursor(now, sw)
 			t = sw.waiting.firstDue(now) // as in ready
 		}
 		isHead := t == nil
 		if isHead {
-			if sw.head == nil || len(sw.waiting.aside) >= maxAside {
+			if sw.head == nil || len(sw.waiting.setAsideQueue) >= maxSetAside {
 				return false
 			}
-			t = sw.headTrial()
+			t = sw.trialAtCursor()
 		}
-		needs, err := sw.policy.declared(t.Params)
+		needs, err := sw.policy.declaredResources(t.Params)
 		if err == nil {
-			s.noteLargest(sw, needs)
+			s.updateLargestRequest(sw, needs)
 		}
-		if err == nil && s.mayWaitInOrder(sw, t) {
+		if err == nil && s.mayBlockLaterTrials(sw, t) {
 			sw.headIsNext = isHead
 			if !isHead {
 				sw.nextTrial = t
 			}
-			sw.request, sw.unfitInARow = s.indexed(sw, sw.requested(t)), 0
-			sw.noteSmallest(needs)
+			sw.request, sw.unfitInARow = s.indexedRequest(sw, sw.requestedResources(t)), 0
+			sw.updateSmallestRequest(needs)
 			return true
 		}
 		if isHead {
-			t = s.recordHead(sw)
+			t = s.makeHeadPending(sw)
 		}
-		s.skip(now, sw, t, err)
+		s.setAsideOrFail(now, sw, t, err)
 	}
 	return false
 }
 
-func (s *State) noteLargest(sw *sweep, needs sweeps.Resources) {
+func (s *State) updateLargestRequest(sw *sweep, needs sweeps.Resources) {
 	if largest := needs.Max(sw.Largest); sw.policy.NeedsOf != nil && largest != sw.Largest {
 		sw.Largest = largest
 		s.markDirty(sw)
 	}
 }
 
-func (sw *sweep) noteSmallest(needs sweeps.Resources) {
+func (sw *sweep) updateSmallestRequest(needs sweeps.Resources) {
 	if !sw.smallest.IsZero() {
 		needs = needs.Min(sw.smallest)
 	}
 	sw.smallest = needs
 }
 
-// recordHead makes the trial at the cursor a pending trial with a record.
-func (s *State) recordHead(sw *sweep) *sweeps.Trial {
-	t := sw.takeHead()
-	s.move(sw, t, sweeps.TrialPending)
+// makeHeadPending makes the trial at the cursor a pending trial with a record.
+func (s *State) makeHeadPending(sw *sweep) *sweeps.Trial {
+	t := sw.takeTrialAtCursor()
+	s.setTrialState(sw, t, sweeps.TrialPending)
 	sw.waiting.push(t)
 	return t
 }
 
-// renewRequests computes a sweep's requests again after its policy has changed.
-func (s *State) renewRequests(sw *sweep) {
+// recomputeRequests computes a sweep's requests again after its policy has changed.
+func (s *State) recomputeRequests(sw *sweep) {
 	old := sw.requests
 	sw.requests = s.newRequests(sw.policy)
-	s.avoidGPUs(sw)
+	s.updateAvoidedGPUs(sw)
 	for _, t := range sw.running {
 		sw.addRequest(t)
 	}
-	for _, w := range s.byID {
+	for _, w := range s.sortedWorkers {
 		for _, q := range slices.Clone(w.queue) {
 			if q.trial.Sweep == sw.ID && q.request != sw.requestOf(q.trial) {
 				w.dequeue(q.trial)
@@ -223,8 +225,8 @@ func (s *State) renewRequests(sw *sweep) {
 			}
 			t := w.running[key]
 			before, after := old.requestOf(t), sw.requestOf(t)
-			w.count(before, -1)
-			w.count(after, 1)
+			w.addRequestCount(before, -1)
+			w.addRequestCount(after, 1)
 			if !w.isQueued(t) {
 				w.used = w.used.Sub(before.needs).Add(after.needs)
 			}

@@ -45,7 +45,7 @@ func newGPULab(t *testing.T, configure ...func(*Config)) *gpuLab {
 }
 
 func aboutAMinute(seed uint64, index int64) time.Duration {
-	return scale(time.Minute, 0.8+0.4*rand.New(rand.NewPCG(seed, uint64(index))).Float64())
+	return scaleDuration(time.Minute, 0.8+0.4*rand.New(rand.NewPCG(seed, uint64(index))).Float64())
 }
 
 // server connects a worker with GPUs of so many GiB. The GPUs of worker a are a0, a1 and so on.
@@ -282,7 +282,7 @@ func TestTrialsThatFitNoWorker(t *testing.T) {
 	})
 	t.Run("stop the cursor", func(t *testing.T) {
 		l := newGPULab(t).server("a", 40).submit("s", "", 1e6, requesting(gpuMemory(append(slices.Repeat([]int64{70}, 300), 10)...)...))
-		if l.want("s", sweeps.SweepRunning, sweeps.Counts{Unstarted: maxAside}); !strings.Contains(l.warnings("s"), "no new trials start") {
+		if l.want("s", sweeps.SweepRunning, sweeps.Counts{Unstarted: maxSetAside}); !strings.Contains(l.warnings("s"), "no new trials start") {
 			t.Errorf("warnings: %q", l.warnings("s"))
 		}
 	})

@@ -23,9 +23,9 @@ func (p *Policy) takeSuggestions(t *sweeps.Trial, e *Exited) {
 	e.Outcome.Suggested = ""
 }
 
-// completeRecord adds what is known only when a trial has ended. Until then its parameters stay as proposed, so that all attempts get
+// finalizeTrialRecord adds what is known only when a trial has ended. Until then its parameters stay as proposed, so that all attempts get
 // the same values.
-func (s *State) completeRecord(sw *sweep, t *sweeps.Trial) {
+func (s *State) finalizeTrialRecord(sw *sweep, t *sweeps.Trial) {
 	p := &sw.policy
 	if p.DefineByRun {
 		t.ApplySuggestions(p.Declared)
@@ -47,7 +47,7 @@ func (s *State) completeRecord(sw *sweep, t *sweeps.Trial) {
 		t.Checkpoints = slices.Clone(t.Checkpoints)
 		t.Checkpoints[0].Value = objective.Last
 		if p.Limits.Violation(t.LastValue) == 0 {
-			rank(sw.Sweep, *p, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: t.Checkpoints[0]})
+			addToBestCheckpoints(sw.Sweep, *p, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: t.Checkpoints[0]})
 			s.markDirty(sw)
 		}
 	}

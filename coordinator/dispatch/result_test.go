@@ -29,7 +29,7 @@ func TestSuggestionsReplaceTheProposalWhenTheTrialEnds(t *testing.T) {
 	})
 	s.event("hello w slots=1")
 	proposed := sweeps.Params{"fold": int64(1), "x": 9.0, "unused": true}
-	s.step(Proposed{Sweep: "s", Question: s.state.questions, Trial: sweeps.Planned{ID: "a", Params: proposed}})
+	s.step(Proposed{Sweep: "s", Question: s.state.lastQuestion, Trial: sweeps.Planned{ID: "a", Params: proposed}})
 	end := func(attempt string, class sweeps.Class) *sweeps.Trial {
 		out := sweeps.Outcome{Class: class, Suggested: `{"name":"x","value":1.0,"min":0,"max":1,"proposed":9.0}` + "\n"}
 		s.step(Exited{Worker: "w", Ref: s.ref(attempt), Outcome: out, Metrics: lossOf(2)})

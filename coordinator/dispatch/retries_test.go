@@ -36,7 +36,7 @@ func TestATrialThatResumesMayOutlastManyJobs(t *testing.T) {
 	trial := &sweeps.Trial{Attempt: 2, Past: []sweeps.PastAttempt{wasted}, Checkpoints: []sweeps.Checkpoint{{Attempt: 2}}}
 	for _, startsOver := range []bool{false, true} {
 		p := Policy{StartsOver: startsOver}
-		if out := p.checkTimeLimit(trial, sweeps.Outcome{Class: sweeps.ClassPreempted, Outlasted: true}); out.Outlasted != startsOver {
+		if out := p.markWastedAllocation(trial, sweeps.Outcome{Class: sweeps.ClassPreempted, Outlasted: true}); out.Outlasted != startsOver {
 			t.Errorf("starts over: %v; outcome: %+v", startsOver, out)
 		}
 	}

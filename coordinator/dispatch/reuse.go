@@ -2,8 +2,8 @@ package dispatch
 
 import "swath/sweeps"
 
-// reuse records the trial at the cursor as finished, with the result of another.
-func (s *State) reuse(sw *sweep, p sweeps.Planned, origin *sweeps.Trial) *sweeps.Trial {
+// reuseResult records the trial at the cursor as finished, with the result of another.
+func (s *State) reuseResult(sw *sweep, p sweeps.Planned, origin *sweeps.Trial) *sweeps.Trial {
 	t := &sweeps.Trial{
 		TrialKey: sweeps.TrialKey{Sweep: sw.ID, Index: p.Index}, ID: p.ID, Params: p.Params,
 		Worker: origin.Worker, WorkerName: origin.WorkerName,
@@ -14,10 +14,10 @@ func (s *State) reuse(sw *sweep, p sweeps.Planned, origin *sweeps.Trial) *sweeps
 	sw.Dispatched++
 	sw.Reused++
 	sw.NoteFiles(t.Run)
-	s.move(sw, t, sweeps.TrialFinished)
+	s.setTrialState(sw, t, sweeps.TrialFinished)
 	return t
 }
 
-// ran is how many of the sweep's trials finished by running. Reused results say
+// countFinishedWithoutReuse is how many of the sweep's trials finished by running. Reused results say
 // nothing about the present workers.
-func (sw *sweep) ran() int64 { return sw.Counts.Finished - sw.Reused }
+func (sw *sweep) countFinishedWithoutReuse() int64 { return sw.Counts.Finished - sw.Reused }

@@ -34,7 +34,7 @@ func TestOnlyAClearCheckpointGetsAScoreLater(t *testing.T) {
 		}
 		step(Hello{Worker: sweeps.Worker{ID: "w", Name: "w", Slots: 1}, Session: 1})
 		step(submission("s", 1, Policy{Objective: "loss", KeepsOutput: true, Retention: sweeps.Retention{Last: 2, Best: 1}}))
-		ref := refOf(&trial)
+		ref := latestAttemptRef(&trial)
 		step(Started{Worker: "w", Ref: ref})
 		for _, k := range c.uploads {
 			step(Checkpointed{Worker: "w", Ref: ref, Checkpoint: k})

@@ -30,15 +30,15 @@ type Round struct {
 
 func (Round) event() {}
 
-// awaitsRound reports whether a sweep without work must wait for its next round, and asks for it.
-func (s *State) awaitsRound(sw *sweep) bool {
+// awaitsSettleRound reports whether a sweep without work must wait for its next round, and asks for it.
+func (s *State) awaitsSettleRound(sw *sweep) bool {
 	if !sw.policy.Settles || sw.State == sweeps.SweepCancelling {
 		return false
 	}
-	if sw.round == 0 && !sw.policy.Dormant {
-		s.questions++
-		sw.round = s.questions
-		s.send(NextRound{Sweep: sw.ID, Index: sw.Next, Question: sw.round})
+	if sw.roundQuestion == 0 && !sw.policy.Dormant {
+		s.lastQuestion++
+		sw.roundQuestion = s.lastQuestion
+		s.send(NextRound{Sweep: sw.ID, Index: sw.Next, Question: sw.roundQuestion})
 	}
 	return true
 }
@@ -47,11 +47,11 @@ func (s *State) onRound(now time.Time, e Round) {
 	sw := s.sweeps[e.Sweep]
 	switch {
 	case sw == nil:
-	case sw.round != e.Question: // the sweep or its results have changed since the question
+	case sw.roundQuestion != e.Question: // the sweep or its results have changed since the question
 		s.endIfDone(now, sw)
 	case len(e.Trials) > 0:
-		sw.round = 0
-		sw.extend(s, e.Trials, sweeps.ContinueFresh)
+		sw.roundQuestion = 0
+		sw.addExtraTrials(s, e.Trials, sweeps.ContinueFresh)
 	default:
 		if e.Reason != "" {
 			sw.Reason = e.Reason

@@ -96,7 +96,7 @@ type sim struct {
 	witness witness
 
 	workers []*simWorker
-	people  []string                // who submit sweeps
+	users   []string                // who submit sweeps
 	halt    string                  // why the coordinator hands out no trials
 	dormant map[sweeps.SweepID]bool // that this coordinator leaves alone
 	session uint64
@@ -160,7 +160,7 @@ func newSim(seed uint64, trace func(string, ...any)) *sim {
 		Backlog: []time.Duration{0, 200 * time.Millisecond, 5 * time.Second, 20 * time.Second}[s.rng.IntN(4)],
 	}
 	s.cfg.SharedPriorities = s.rng.IntN(4) == 0
-	s.people = []string{"", "anna", "ben"}[:1+s.rng.IntN(3)]
+	s.users = []string{"", "anna", "ben"}[:1+s.rng.IntN(3)]
 	if s.rng.IntN(4) == 0 { // no less than the largest trial needs
 		s.cfg.Quotas = map[string]sweeps.Quota{sweeps.Everybody: {Slots: 20 + s.rng.IntN(10), GPUs: float64(20 + s.rng.IntN(10))}, "ben": {Slots: 10 + s.rng.IntN(2)}}
 	}
@@ -276,7 +276,7 @@ func (s *sim) submit(id sweeps.SweepID) {
 	// A worker that is lost for good is replaced by a large one, so there are always as many.
 	large := map[string]bool{}
 	for _, w := range s.workers {
-		if w.Total.CPUs >= 6 && count(w.GPUs, func(g sweeps.GPU) bool { return g.Memory == 80*gib }) == 2 {
+		if w.Total.CPUs >= 6 && countFunc(w.GPUs, func(g sweeps.GPU) bool { return g.Memory == 80*gib }) == 2 {
 			large[w.Agent.Host] = true
 		}
 	}
@@ -297,7 +297,7 @@ func (s *sim) submit(id sweeps.SweepID) {
 	pol.BuiltIn = s.extra.IntN(2) == 0
 	s.varyRequests(&p, &pol)
 	s.plans[id] = p
-	sub := Submit{Sweep: &sweeps.Sweep{ID: id, Name: "name-" + string(id), Reuse: !pol.Chained && !pol.Searches && s.rng.IntN(3) == 0, By: s.people[s.rng.IntN(len(s.people))]}, Plan: p, Policy: pol}
+	sub := Submit{Sweep: &sweeps.Sweep{ID: id, Name: "name-" + string(id), Reuse: !pol.Chained && !pol.Searches && s.rng.IntN(3) == 0, By: s.users[s.rng.IntN(len(s.users))]}, Plan: p, Policy: pol}
 	s.subs[id] = sub
 	s.post(nil, sub)
 }
@@ -553,7 +553,7 @@ func (s *sim) answer(q Lookup) {
 			}
 			clone := *t
 			if !t.Reused() {
-				clone.ReusedFrom = sweeps.Origin{AttemptRef: refOf(t), SweepName: "name-" + string(other)}
+				clone.ReusedFrom = sweeps.Origin{AttemptRef: latestAttemptRef(t), SweepName: "name-" + string(other)}
 			}
 			if clone.ReusedFrom.Sweep != q.Sweep {
 				f.Origins[i] = &clone

@@ -58,7 +58,7 @@ func (s *sim) checkBlame(ev Event) {
 			guilty = guilty || at.worker == id && n.passed > 0 && len(n.failed) >= s.cfg.Quarantine
 		}
 		if _, found := s.disk.cordoned[id]; !guilty && !found || s.cfg.Quarantine == 0 {
-			s.failf("%T: worker %s is cordoned for its failures: %s", ev, id, w.cordoned)
+			s.failf("%T: worker %s is cordoned for its failures: %s", ev, id, w.cordonReason)
 		}
 	}
 	maps.DeleteFunc(s.witness.blamed, func(id sweeps.WorkerID, _ bool) bool {
@@ -69,7 +69,7 @@ func (s *sim) checkBlame(ev Event) {
 
 // checkExclusions checks that a sweep excludes only workers on which one of its trials has failed, and each of them once.
 func (s *sim) checkExclusions(ev Event) {
-	for _, sw := range s.state.order {
+	for _, sw := range s.state.sweepOrder {
 		seen := map[sweeps.WorkerID]bool{}
 		for _, x := range sw.Exclusions {
 			if seen[x.Worker] || !s.witness.failedOn[onWorker{sw.ID, x.Worker}] || s.cfg.Quarantine == 0 {

@@ -292,11 +292,11 @@ func (s *sim) relent() {
 		if slices.ContainsFunc(w.GPUs, func(g sweeps.GPU) bool { return g.Busy != "" }) {
 			s.offer(w, func() bool { return false })
 		}
-		if known := s.state.workers[w.ID]; w.hold != "" || known != nil && known.refusing != "" && !w.gone {
+		if known := s.state.workers[w.ID]; w.hold != "" || known != nil && known.unschedulableReason != "" && !w.gone {
 			w.hold = ""
 			w.connected = false // words may have overtaken each other; a new connection tells
 		}
-		if known := s.state.workers[w.ID]; known != nil && (known.cordoned != "" || s.steps%200 == 0 && !slices.Equal(s.state.withFaults(known).GPUs, known.GPUs)) {
+		if known := s.state.workers[w.ID]; known != nil && (known.cordonReason != "" || s.steps%200 == 0 && !slices.Equal(s.state.workerWithGPUFaults(known).GPUs, known.GPUs)) {
 			s.turn(Admit{w.ID, true})
 		}
 	}

@@ -44,8 +44,8 @@ func (s *sim) checkParts() {
 			})
 			for _, m := range t.Machines {
 				up := s.witness.up[m.Worker]
-				if ends && m.Ended.IsZero() && up != 0 && s.witness.stopped[reported{refOf(t), m.Worker, ""}] != up {
-					s.failf("%v has ended on some of %+v, and %s was not told to stop", refOf(t), t.Machines, m.Worker)
+				if ends && m.Ended.IsZero() && up != 0 && s.witness.stopped[reported{latestAttemptRef(t), m.Worker, ""}] != up {
+					s.failf("%v has ended on some of %+v, and %s was not told to stop", latestAttemptRef(t), t.Machines, m.Worker)
 				}
 			}
 		}

@@ -61,7 +61,7 @@ func (s *sim) retryableAttempts() map[sweeps.AttemptRef]bool {
 		partlyEnded := slices.ContainsFunc(t.Machines, func(m sweeps.Machine) bool { return !m.Ended.IsZero() })
 		mayEnd := t.Losses+1 >= s.cfg.MaxLosses || s.subs[t.Sweep].Policy.TimeLimit > 0
 		if t.State == sweeps.TrialRunning && !partlyEnded && !mayEnd {
-			refs[refOf(t)] = true
+			refs[latestAttemptRef(t)] = true
 		}
 	}
 	return refs

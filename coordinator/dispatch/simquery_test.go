@@ -42,11 +42,11 @@ func (s *sim) query() {
 		for _, index := range []int64{int64(s.steps) % (max(sw.Next, sw.plan.Size()) + 2), max(sw.Next-1, 0)} {
 			key := sweeps.TrialKey{Sweep: id, Index: index}
 			why := state.Explain(s.now, key)
-			if len(why) == 0 && sw.has(index) || slices.Contains(why, "") {
+			if len(why) == 0 && sw.hasActiveTrial(index) || slices.Contains(why, "") {
 				s.failf("trial %v has not ended, and its explanation is %q", key, why)
 			}
 			if t := sw.running[index]; t != nil {
-				state.Live(t.Worker, refOf(t))
+				state.Live(t.Worker, latestAttemptRef(t))
 			}
 		}
 	}
@@ -55,8 +55,9 @@ func (s *sim) query() {
 // A new exported method of State must join the simulation, as a query or as a part of the coordinator's loop.
 func TestSimulationCallsEveryMethod(t *testing.T) {
 	called := []string{
-		"Begun", "Explain", "ExplainNext", "Halted", "Idle", "Limited", "Live", "OnWorkers", "Ran", "Starting", "Using", "Workers", // by query
-		"Again", "Assign", "Check", "Name", "NextWake", "Restore", "RestoreCordons", "Step", "TakeChanges", "TakeEffects",
+		"CountTrialsOnWorkers", "CurrentUsage", "Explain", "ExplainNext", "HaltReason", "IsCurrentAttempt", "IsIdle", "IsStarting",
+		"QuotaReasons", "RunTime", "StartedTrialCounts", "Workers", // by query
+		"Assign", "Check", "HasMoreWork", "NextWake", "RegisterName", "Restore", "RestoreCordons", "Step", "TakeChanges", "TakeEffects",
 		"RestoreUsage", // the simulation has no quotas of hours
 	}
 	for method := range reflect.TypeFor[*State]().Methods() {

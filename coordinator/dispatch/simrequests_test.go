@@ -52,10 +52,10 @@ func (s *sim) breakGPU(w *simWorker) {
 
 // stopOversized stops the trials that no worker can ever run, as their user would. All others must end on their own.
 func (s *sim) stopOversized() {
-	for _, sw := range s.state.inOrder() {
+	for _, sw := range s.state.sweepsInOrder() {
 		stop := StopTrials{Sweep: sw.ID}
-		for _, t := range sw.waiting.aside {
-			needs, _ := sw.policy.declared(t.Params)
+		for _, t := range sw.waiting.setAsideQueue {
+			needs, _ := sw.policy.declaredResources(t.Params)
 			if slices.ContainsFunc(simRequests, func(sizes []sweeps.Resources) bool { return needs.One() == sizes[len(sizes)-1] }) {
 				stop.Indices = append(stop.Indices, t.Index)
 			}
@@ -75,7 +75,7 @@ func (s *sim) checkRequests(begun []Effect) {
 		}
 		sw, w := s.state.sweeps[start.Ref.Sweep], s.state.workers[start.Worker]
 		t := sw.running[start.Ref.Index]
-		needs, err := sw.policy.declared(t.Params)
+		needs, err := sw.policy.declaredResources(t.Params)
 		if err != nil || len(start.GPUs) < needs.GPUCount() {
 			s.failf("%v requests %v (%v), and gets %v", start.Ref, needs, err, start.GPUs)
 		}
@@ -83,7 +83,7 @@ func (s *sim) checkRequests(begun []Effect) {
 			if share.Memory < needs.GPUMemory || float64(share.Part) < min(needs.GPUs, 1)*sweeps.WholeGPU {
 				s.failf("%v requests %v, and gets %v", start.Ref, needs, share)
 			}
-			if why := sw.whyAvoided(w, w.device(share.GPU)); why != "" {
+			if why := sw.gpuAvoidanceReason(w, w.device(share.GPU)); why != "" {
 				s.failf("%v gets %s of %s, which is %s", start.Ref, share.GPU, w.ID, why)
 			}
 		}
@@ -95,21 +95,21 @@ func (s *sim) checkRequests(begun []Effect) {
 			s.failf("%v is queued, or overtakes %+v", start.Ref, other)
 		}
 	}
-	for _, sw := range s.state.order {
+	for _, sw := range s.state.sweepOrder {
 		for _, f := range sw.GPUFaults {
 			if f.Scope != sweeps.FaultForEveryone && f.User != sw.By {
 				s.failf("sweep %s of %q has lost a GPU to the failures of %q", sw.ID, sw.By, f.User)
 			}
 		}
-		if (sw.SetAside == "") != (len(sw.waiting.aside) == 0) {
-			s.failf("sweep %s has set aside %d trials, and says %q", sw.ID, len(sw.waiting.aside), sw.SetAside)
+		if (sw.SetAside == "") != (len(sw.waiting.setAsideQueue) == 0) {
+			s.failf("sweep %s has set aside %d trials, and says %q", sw.ID, len(sw.waiting.setAsideQueue), sw.SetAside)
 		}
 	}
 }
 
 // requestChanged reports whether the sweep's request may have changed during an Assign.
 func requestChanged(sw *sweep, begun []Effect) bool {
-	return sw.varies() && slices.ContainsFunc(begun, func(e Effect) bool {
+	return sw.hasVaryingRequests() && slices.ContainsFunc(begun, func(e Effect) bool {
 		start, is := e.(Start)
 		return is && start.Ref.Sweep == sw.ID
 	})
@@ -118,7 +118,7 @@ func requestChanged(sw *sweep, begun []Effect) bool {
 // startedWith returns the request of a trial that was handed out.
 func (s *sim) startedWith(start Start) sweeps.Resources {
 	sw := s.state.sweeps[start.Ref.Sweep]
-	return sw.requested(sw.running[start.Ref.Index])
+	return sw.requestedResources(sw.running[start.Ref.Index])
 }
 
 // occupied returns how many slots the running trials of each sweep count for.
@@ -126,7 +126,7 @@ func (s *sim) occupied() map[sweeps.SweepID]int {
 	slots := map[sweeps.SweepID]int{}
 	for id, sw := range s.state.sweeps {
 		for _, t := range sw.running {
-			slots[id] += places(sw.requested(t))
+			slots[id] += slotCost(sw.requestedResources(t))
 		}
 	}
 	return slots

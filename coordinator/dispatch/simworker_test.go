@@ -166,7 +166,7 @@ func (s *sim) send(e Effect) {
 	id, session := target(e)
 	s.witness.said(e)
 	if x, is := e.(Start); is {
-		want := usable(s.disk.trials[x.Ref.TrialKey].Checkpoints)
+		want := usableCheckpoints(s.disk.trials[x.Ref.TrialKey].Checkpoints)
 		if (x.From.Digest == "") != (len(want) == 0) || len(want) > 0 && x.From.Digest != want[0].Digest {
 			s.failf("%v is to go on from %v, and the disk has %v", x.Ref, x.From, want)
 		}
@@ -386,7 +386,7 @@ func (s *sim) connect(w *simWorker) {
 		}
 	}
 	before := s.state.workers[w.ID]
-	shared := before == nil || before.alone == nil
+	shared := before == nil || before.exclusiveTrial == nil
 	lost := map[sweeps.AttemptRef]bool{} // that are its own as long as nobody else begins the trial
 	for _, ref := range h.Attempts {
 		t := s.disk.trials[ref.TrialKey]
@@ -397,8 +397,8 @@ func (s *sim) connect(w *simWorker) {
 	var needs sweeps.Resources
 	for _, t := range s.disk.trials {
 		// Also one that never arrived there, or that may be its own again.
-		if isOn(t, w.ID) && (t.State == sweeps.TrialRunning || t.State == sweeps.TrialPending && slices.Contains(h.Attempts, refOf(t))) {
-			own, _ := new(s.subs[t.Sweep].Policy).declared(t.Params)
+		if isOn(t, w.ID) && (t.State == sweeps.TrialRunning || t.State == sweeps.TrialPending && slices.Contains(h.Attempts, latestAttemptRef(t))) {
+			own, _ := new(s.subs[t.Sweep].Policy).declaredResources(t.Params)
 			needs = needs.Add(own)
 		}
 	}
@@ -408,7 +408,7 @@ func (s *sim) connect(w *simWorker) {
 	known := map[sweeps.AttemptRef]bool{} // to have begun here
 	for _, t := range s.disk.trials {
 		if t.State == sweeps.TrialRunning && t.Worker == w.ID && !t.Started.IsZero() {
-			known[refOf(t)] = true
+			known[latestAttemptRef(t)] = true
 		}
 	}
 	effects, ok := s.turn(h)

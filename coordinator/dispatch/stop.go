@@ -21,12 +21,12 @@ func (StopTrials) event() {}
 const stoppedByUser = "stopped by a user"
 
 func (s *State) onStopTrials(now time.Time, e StopTrials) error {
-	sw, err := s.find(e.Sweep)
+	sw, err := s.findActiveSweep(e.Sweep)
 	if sw == nil {
 		return err
 	}
 	for _, i := range e.Indices {
-		if t := sw.running[i]; t != nil && !sw.stops(t) {
+		if t := sw.running[i]; t != nil && !sw.isStopRequested(t) {
 			sw.Stopping = append(slices.Clone(sw.Stopping), i)
 			s.markDirty(sw)
 			s.sendStop(t)
@@ -35,18 +35,18 @@ func (s *State) onStopTrials(now time.Time, e StopTrials) error {
 			sw.waiting.remove(t)
 			sw.waiting.forgetMemoryNeeds(t)
 			t.Ended = now
-			s.move(sw, t, sweeps.TrialCancelled)
+			s.setTrialState(sw, t, sweeps.TrialCancelled)
 			s.continueChain(now, sw, t)
-			s.renewProposal(sw) // the search may have waited for the trial
+			s.invalidateProposal(sw) // the search may have waited for the trial
 		}
 	}
 	s.endIfDone(now, sw)
 	return nil
 }
 
-// stops reports whether a user asked to stop a running trial. The request is in the sweep's record, because the
+// isStopRequested reports whether a user asked to stop a running trial. The request is in the sweep's record, because the
 // worker may be away, or the coordinator may end before it has told the worker.
-func (sw *sweep) stops(t *sweeps.Trial) bool { return slices.Contains(sw.Stopping, t.Index) }
+func (sw *sweep) isStopRequested(t *sweeps.Trial) bool { return slices.Contains(sw.Stopping, t.Index) }
 
 // sendStop tells the worker to end a trial that a user stopped. Without any training there is no result to keep.
 func (s *State) sendStop(t *sweeps.Trial) {
@@ -54,12 +54,12 @@ func (s *State) sendStop(t *sweeps.Trial) {
 	if t.Started.IsZero() {
 		class = sweeps.ClassCancelled
 	}
-	s.send(Stop{Worker: t.Worker, Ref: refOf(t), Class: class, Message: stoppedByUser})
+	s.send(Stop{Worker: t.Worker, Ref: latestAttemptRef(t), Class: class, Message: stoppedByUser})
 }
 
-// stopped removes a trial that has ended from the trials to stop, and reports whether it was one of them.
-func (sw *sweep) stopped(t *sweeps.Trial) bool {
-	is := sw.stops(t)
+// takeStopRequest removes a trial that has ended from the trials to stop, and reports whether it was one of them.
+func (sw *sweep) takeStopRequest(t *sweeps.Trial) bool {
+	is := sw.isStopRequested(t)
 	if is {
 		sw.Stopping = slices.DeleteFunc(slices.Clone(sw.Stopping), func(i int64) bool { return i == t.Index })
 	}

@@ -17,7 +17,7 @@ type OnTarget struct {
 
 func (OnTarget) event() {}
 
-func (s *State) noteOnTarget(e OnTarget) {
+func (s *State) onAttemptOnTarget(e OnTarget) {
 	sw := s.sweeps[e.Ref.Sweep]
 	if sw == nil {
 		return
@@ -63,29 +63,29 @@ func (s *State) onTargetReached(now time.Time, e TargetReached) {
 // closeSweep stops starting trials because the sweep needs no more. Pending trials are cancelled. Trials that were assigned but
 // have not started are recalled and then cancelled.
 func (s *State) closeSweep(now time.Time, sw *sweep, why string) {
-	sw.close()
+	sw.closeCursor()
 	sw.Enough, sw.Reason = true, why
 	s.markDirty(sw)
 	for _, t := range sw.waiting.all() {
-		s.move(sw, t, sweeps.TrialCancelled)
+		s.setTrialState(sw, t, sweeps.TrialCancelled)
 		t.Ended = now
 	}
-	sw.waiting = waiting{}
+	sw.waiting = pendingTrials{}
 	for _, i := range sortedIndices(sw.running) {
 		if t := sw.running[i]; t.Started.IsZero() && !s.workers[t.Worker].isQueued(t) {
-			s.send(Recall{t.Worker, refOf(t)})
+			s.send(Recall{t.Worker, latestAttemptRef(t)})
 		}
 	}
 	s.recallSweep(sw)
 }
 
 // reopen lets the sweep start more trials after an edit of its file, or says why it needs none.
-func (s *State) reopen(now time.Time, sw *sweep, enough string) {
+func (s *State) reopen(now time.Time, sw *sweep, closeReason string) {
 	if sw.Closed && sw.State == sweeps.SweepRunning {
 		sw.Reason = "" // the reason was that it had found enough
 	}
 	sw.Closed, sw.Enough = false, false
-	if enough != "" {
-		s.closeSweep(now, sw, enough)
+	if closeReason != "" {
+		s.closeSweep(now, sw, closeReason)
 	}
 }

@@ -436,7 +436,7 @@ func (s *story) submission(id sweeps.SweepID, args map[string]string) Event {
 
 // proposed is the answer to the last question of a sweep: the next trial, or why there is none.
 func (s *story) proposed(id sweeps.SweepID, none error) Event {
-	ev := Proposed{Sweep: id, Question: s.state.questions}
+	ev := Proposed{Sweep: id, Question: s.state.lastQuestion}
 	if sw := s.state.sweeps[id]; sw != nil {
 		ev.Index = sw.Next
 	}

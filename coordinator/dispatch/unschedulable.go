@@ -10,17 +10,17 @@ import (
 // onHalt stops or resumes handing out trials, on all workers. Running trials continue, and their reports are
 // recorded: the disk's reserve is for them.
 func (s *State) onHalt(now time.Time, e Halt) {
-	s.halted = e.Reason
+	s.haltReason = e.Reason
 	if e.Reason != "" {
 		return
 	}
-	for _, sw := range s.inOrder() {
+	for _, sw := range s.sweepsInOrder() {
 		s.endIfDone(now, sw)
 	}
 }
 
 // Halted says why no trials are handed out; empty if they are.
-func (s *State) Halted() string { return s.halted }
+func (s *State) Halted() string { return s.haltReason }
 
 // Idle reports whether no worker holds a trial.
 func (s *State) Idle() bool {
@@ -33,32 +33,32 @@ func (s *State) Idle() bool {
 }
 
 func (s *State) onUnschedulable(e Unschedulable) {
-	if w := s.current(e.Worker, e.Session); w != nil {
-		s.refuse(w, e.Reason)
+	if w := s.workerOfSession(e.Worker, e.Session); w != nil {
+		s.setUnschedulable(w, e.Reason)
 	}
 }
 
-// refuse gives a worker no more trials, for a reason of its own, and asks for the trials
+// setUnschedulable gives a worker no more trials, for a reason of its own, and asks for the trials
 // back that it has not started. An empty reason says that it takes trials again.
-func (s *State) refuse(w *worker, reason string) {
-	w.refusing = reason
+func (s *State) setUnschedulable(w *worker, reason string) {
+	w.unschedulableReason = reason
 	s.index.update(w)
 	if reason == "" {
 		return
 	}
 	for _, key := range sortedKeys(w.running) {
 		if t := w.running[key]; t.Started.IsZero() && !w.isQueued(t) {
-			s.send(Recall{w.ID, refOf(t)}) // it has a slot, but may wait for room before it starts
+			s.send(Recall{w.ID, latestAttemptRef(t)}) // it has a slot, but may wait for room before it starts
 		}
 	}
 	s.recallQueued(w, anyTrial)
 }
 
-// refuseHalted returns the error for a new sweep while nothing may start; nil if the
+// checkNotHalted returns the error for a new sweep while nothing may start; nil if the
 // coordinator is not halted.
-func (s *State) refuseHalted(name string) error {
-	if s.halted == "" {
+func (s *State) checkNotHalted(name string) error {
+	if s.haltReason == "" {
 		return nil
 	}
-	return fmt.Errorf("%w: sweep %q is refused: %s; hint: free some space on that disk, or lower the reserve with --disk-reserve", sweeps.ErrStorage, name, s.halted)
+	return fmt.Errorf("%w: sweep %q is refused: %s; hint: free some space on that disk, or lower the reserve with --disk-reserve", sweeps.ErrStorage, name, s.haltReason)
 }

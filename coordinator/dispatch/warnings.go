@@ -31,8 +31,8 @@ func (s *State) clearWarnings(sw *sweep, t *sweeps.Trial, by sweeps.Remedy) {
 	}
 }
 
-// withdraw removes a trial's warning of one kind, whose cause is gone.
-func (s *State) withdraw(sw *sweep, t *sweeps.Trial, kind sweeps.WarningKind) {
+// withdrawWarning removes a trial's warning of one kind, whose cause is gone.
+func (s *State) withdrawWarning(sw *sweep, t *sweeps.Trial, kind sweeps.WarningKind) {
 	if sw.Warnings.Remove(t.Index, func(k sweeps.WarningKind) bool { return k == kind }) {
 		s.markDirty(sw)
 	}

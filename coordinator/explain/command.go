@@ -12,13 +12,13 @@ import (
 
 // Command returns the shell commands that repeat a trial's latest attempt, one on each line.
 func Command(sw *sweeps.Sweep, t *sweeps.Trial) string {
-	steps, _ := repeat(tempDir(t, sw), sw, t, t.Run)
+	steps, _ := reproductionCommands(tempDir(t, sw), sw, t, t.Run)
 	return strings.Join(steps, "\n")
 }
 
 // CommandIn returns one line that repeats an attempt, with the directory base for its checkpoints, artifacts and report.
 func CommandIn(base string, sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) string {
-	steps, _ := repeat(base, sw, t, r)
+	steps, _ := reproductionCommands(base, sw, t, r)
 	return strings.Join(steps, " && ")
 }
 
@@ -28,12 +28,12 @@ func tempDir(t *sweeps.Trial, sw *sweeps.Sweep) string {
 
 // commandLines describes an attempt's command. The first line repeats the attempt if it is pasted into a fresh shell on its worker.
 func commandLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []string {
-	steps, artifacts := repeat(tempDir(t, sw), sw, t, r)
+	steps, artifacts := reproductionCommands(tempDir(t, sw), sw, t, r)
 	lines := []string{"  command: " + strings.Join(steps, " && ")}
 	if artifacts != "" {
 		lines = append(lines, fmt.Sprintf("  %s replaces the trial's artifact directory; "+
 			"if the command reads a config there, use `swath explain %s --code DIR`, which also writes that",
-			artifacts, reference(sw, t)))
+			artifacts, trialArgument(sw, t)))
 	}
 	return lines
 }
@@ -44,17 +44,17 @@ func EditedSettings(sw *sweeps.Sweep, t *sweeps.Trial, files []string) []string 
 		return nil
 	}
 	return []string{fmt.Sprintf("to repeat the trial, first replace %s with its edited copy from `swath artifacts get %s --out DIR`",
-		strings.Join(strings.Fields(strings.Join(files, ", ")), " "), reference(sw, t))}
+		strings.Join(strings.Fields(strings.Join(files, ", ")), " "), trialArgument(sw, t))}
 }
 
-// reference names a trial on a command line.
-func reference(sw *sweeps.Sweep, t *sweeps.Trial) string {
+// trialArgument names a trial on a command line.
+func trialArgument(sw *sweeps.Sweep, t *sweeps.Trial) string {
 	return command.Quoted(fmt.Sprintf("%s/%d", sw.Name, t.Index))
 }
 
-// repeat returns the shell commands that repeat an attempt on its worker. Paths in base replace the attempt's own files, so that
+// reproductionCommands returns the shell commands that repeat an attempt on its worker. Paths in base replace the attempt's own files, so that
 // stored results stay intact. artifacts is the replacement for the artifact directory; it is empty unless an argument or parameter names it.
-func repeat(base string, sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) (steps []string, artifacts string) {
+func reproductionCommands(base string, sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) (steps []string, artifacts string) {
 	names, params := command.NamesOf(t.ID, t.Index, sw.Name), base+"/params.json"
 	names["slot"], names["artifacts"], names["checkpoints"] = "0", base+"/artifacts", base+"/checkpoint"
 	renamed := sweeps.WithSeedName(t.Params, sw.Code.SeedName)

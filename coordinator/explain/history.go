@@ -16,7 +16,7 @@ func History(sw *sweeps.Sweep, t *sweeps.Trial, now time.Time, setup bool) (line
 	if t.Reused() || t.Attempt == 0 {
 		return nil
 	}
-	told := "" // the ID of the run that was described last
+	lastRunID := "" // the ID of the run that was described last
 	for _, a := range slices.Backward(t.AllAttempts()) {
 		line := attemptLine(a, now)
 		if a.Started.IsZero() && a.Ended.IsZero() && setup {
@@ -26,11 +26,11 @@ func History(sw *sweeps.Sweep, t *sweeps.Trial, now time.Time, setup bool) (line
 		if a.Run == nil {
 			continue
 		}
-		if a.Run.ID == told {
+		if a.Run.ID == lastRunID {
 			lines = append(lines, "  ran the same")
 			continue
 		}
-		told = a.Run.ID
+		lastRunID = a.Run.ID
 		lines = append(lines, runLines(sw, t, a.Run)...)
 	}
 	if first := t.Attempt - len(t.Past); len(t.Past) > 0 && t.Past[0].Attempt > 1 && first > 1 {
@@ -41,16 +41,16 @@ func History(sw *sweeps.Sweep, t *sweeps.Trial, now time.Time, setup bool) (line
 
 // attemptLine describes an attempt in one line.
 func attemptLine(a sweeps.PastAttempt, now time.Time) string {
-	s := fmt.Sprintf("attempt %d%s", a.Attempt, where(a.WorkerName))
+	s := fmt.Sprintf("attempt %d%s", a.Attempt, describeWorker(a.WorkerName))
 	switch {
 	case a.Started.IsZero() && a.Ended.IsZero():
 		return s + ": queued for a slot"
 	case a.Ended.IsZero():
-		return s + ": running for " + duration(now.Sub(a.Started))
+		return s + ": running for " + formatDuration(now.Sub(a.Started))
 	case a.Started.IsZero():
 		s += ", never started"
 	default:
-		s += ", ran for " + duration(a.Ended.Sub(a.Started))
+		s += ", ran for " + formatDuration(a.Ended.Sub(a.Started))
 	}
 	s += ", ended " + a.Ended.UTC().Format("2006-01-02 15:04:05 UTC") + ": " + string(a.Outcome.Class)
 	if a.Outcome.Message != "" {
@@ -59,8 +59,8 @@ func attemptLine(a sweeps.PastAttempt, now time.Time) string {
 	return s
 }
 
-// duration prints a duration to the second, or short ones to the millisecond.
-func duration(d time.Duration) string {
+// formatDuration prints a duration to the second, or short ones to the millisecond.
+func formatDuration(d time.Duration) string {
 	if d < 10*time.Second {
 		return max(0, d).Round(time.Millisecond).String()
 	}
@@ -85,7 +85,7 @@ func runLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []string 
 	}
 	if sweeps.CodeEdited(r.Code) {
 		lines = append(lines, "  warning: the code was edited while this attempt ran, so its result may come from either version",
-			fmt.Sprintf("  hint: to run the trial again, use `swath rerun %s`", reference(sw, t)))
+			fmt.Sprintf("  hint: to run the trial again, use `swath rerun %s`", trialArgument(sw, t)))
 	} else if !sweeps.SameCode(r.Code, sw.Code.Version) {
 		lines = append(lines, "  the code was changed, or differs between machines; the submitted version is "+sw.Code.Version)
 	}

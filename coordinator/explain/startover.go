@@ -19,7 +19,7 @@ func StartsOver(t *sweeps.Trial) []string {
 	for _, a := range slices.Backward(attempts) {
 		if a.Outcome.Class == sweeps.ClassLost && !a.Started.IsZero() && a.Attempt > t.FreshAfter {
 			return []string{fmt.Sprintf("attempt %d%s was lost before it uploaded a checkpoint, so on any other machine the trial starts from the beginning",
-				a.Attempt, where(a.WorkerName))}
+				a.Attempt, describeWorker(a.WorkerName))}
 		}
 	}
 	return nil

@@ -13,8 +13,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// where an attempt ran. Imported ones have no worker.
-func where(worker string) string {
+// describeWorker an attempt ran. Imported ones have no worker.
+func describeWorker(worker string) string {
 	if worker == "" {
 		return " elsewhere"
 	}
@@ -23,7 +23,7 @@ func where(worker string) string {
 
 // End says how a trial ended.
 func End(t *sweeps.Trial) string {
-	place := where(t.WorkerName)
+	place := describeWorker(t.WorkerName)
 	if t.Attempt > 1 {
 		place += fmt.Sprintf(" (attempt %d)", t.Attempt)
 	}
@@ -77,18 +77,18 @@ func Version(sw *sweeps.Sweep, index int64) []string {
 // Output says when a trial that runs last printed something; at is zero if it has printed nothing.
 func Output(t *sweeps.Trial, now, at time.Time, line string) string {
 	if at.IsZero() {
-		return fmt.Sprintf("it has printed nothing since it started %s ago", duration(now.Sub(t.Started)))
+		return fmt.Sprintf("it has printed nothing since it started %s ago", formatDuration(now.Sub(t.Started)))
 	}
-	return fmt.Sprintf("its last output was %s ago: %q", duration(now.Sub(at)), line)
+	return fmt.Sprintf("its last output was %s ago: %q", formatDuration(now.Sub(at)), line)
 }
 
 // Silence says that a trial may hang, because nothing came of it for a while. line is the last one that it printed.
 func Silence(sw *sweeps.Sweep, t *sweeps.Trial, since time.Duration, line string) string {
-	said := fmt.Sprintf("trial %d may hang: it has printed and reported nothing for %s", t.Index, duration(since))
+	text := fmt.Sprintf("trial %d may hang: it has printed and reported nothing for %s", t.Index, formatDuration(since))
 	if line != "" {
-		said += fmt.Sprintf("; its last line is %q", line)
+		text += fmt.Sprintf("; its last line is %q", line)
 	}
-	return said + fmt.Sprintf("; hint: see `swath logs %[1]s/%[2]d`. `swath stop %[1]s/%[2]d` stops it, and `silence_timeout: 1h` in the sweep file stops all such trials", sw.Name, t.Index)
+	return text + fmt.Sprintf("; hint: see `swath logs %[1]s/%[2]d`. `swath stop %[1]s/%[2]d` stops it, and `silence_timeout: 1h` in the sweep file stops all such trials", sw.Name, t.Index)
 }
 
 // LastLine returns the last line that has text. A progress bar writes its line anew, so only the last version counts.

@@ -4,7 +4,7 @@
 //
 //   - A blob is a checkpoint, or a chunk of code or data, named by its digest (blobs.go).
 //   - A resume point is the checkpoint from which an unfinished trial would continue. A model is the last checkpoint of a finished trial.
-//   - An unsent checkpoint is only on a worker (unsent.go).
+//   - An unsent checkpoint is only on a worker (unsentcheckpoints.go).
 //   - A reference is what the home has of a checkpoint on [SharedStorage] (references.go).
 //   - [Artifacts] are the other files of a trial. They have a quota of their own.
 //
@@ -17,7 +17,7 @@
 // checkpoints (disposition.go).
 //
 // The coordinator names each copy on shared storage with a serial number before the worker publishes it, and never reuses the name of garbage.
-// Any machine that has the directory may therefore delete garbage, however late (shared.go), or supply chunks (relay.go). A checkpoint counts
+// Any machine that has the directory may therefore delete garbage, however late (sharedstorage.go), or supply chunks (relay.go). A checkpoint counts
 // as missing only if the directory's marker file is there. A home deletes only names that it has drawn itself, and each only once (namespace.go).
 //
 // The coordinator tells each worker where to get its next chunk of code or data: from another worker that has it, or from the coordinator

@@ -1,0 +1,117 @@
+package coordinator
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
+)
+
+// swath cannot know whether a script's schedule depends on the total length. So a trial that builds on another one's checkpoint is never
+// presented as a plain run, unless a user has stated that the script can be continued.
+
+// isContinuedByDefault reports whether a trial builds on another one's checkpoint only because that is the default.
+func isContinuedByDefault(sw *sweeps.Sweep, file *spec.Spec, t *sweeps.Trial) bool {
+	return t.BuildsOnParent() && !file.Continuable() && (t.Origin.Kind != sweeps.OriginContinued || slices.Contains(sw.ContinuedByDefault, t.Index))
+}
+
+// continuedWarnings warns about the continued trials that decide the winner. A trial may also have lost only because of its schedule,
+// so these are all extended trials, and the promoted ones with the budget of a winner.
+func (c *Coordinator) continuedWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
+	mayHaveContinued := file.Budget != nil || len(sw.ContinuedByDefault) > 0
+	if file.Continuable() || sw.Counts.Finished == 0 || !mayHaveContinued {
+		return nil
+	}
+	indices, err := c.continuedContenders(sw, file)
+	if err != nil { // the rest of the status does not depend on it
+		c.cfg.Log.Warn("cannot check for continued trials", "sweep", sw.Name, "err", err)
+	}
+	for _, w := range sw.Warnings {
+		if w.Kind == sweeps.WarnNotContinued { // it says more, and has the same remedy
+			indices = slices.DeleteFunc(indices, func(i int64) bool { return i == w.Trial || slices.Contains(w.Others, i) })
+		}
+	}
+	if len(indices) == 0 {
+		return nil
+	}
+	state := "pass --resume to extend next time"
+	if file.Budget != nil {
+		state = "set `resume: true` under `budget`"
+	}
+	return sweeps.Warnings{warningForTrials(indices, sweeps.Warning{
+		Kind:    sweeps.WarnContinued,
+		Problem: "continued the checkpoint of another trial, so its result may differ from that of a plain run with its parameters",
+		Fix:     "if nothing in the script, such as a learning rate schedule, depends on the total length, " + state,
+	})}
+}
+
+// continuedContenders returns the trials of [Coordinator.continuedWarnings], with the winners first.
+func (c *Coordinator) continuedContenders(sw *sweeps.Sweep, file *spec.Spec) (indices []int64, err error) {
+	var trials []*sweeps.Trial
+	if file.Budget != nil {
+		trials, err = c.trialCache.trials(sw.ID, c.readAllTrials)
+	} else {
+		trials, err = c.TrialsAt(sw.ID, sw.ContinuedByDefault)
+	}
+	trials = slices.DeleteFunc(trials, func(t *sweeps.Trial) bool {
+		return t.State != sweeps.TrialFinished || !isContinuedByDefault(sw, file, t)
+	})
+	if err != nil || len(trials) == 0 {
+		return nil, err
+	}
+	var winners []*sweeps.Trial
+	if file.Budget != nil {
+		best, err := c.winningTrials(sw)
+		if err == nil {
+			winners, err = c.TrialsAt(sw.ID, best)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	for _, t := range trials {
+		switch {
+		case slices.ContainsFunc(winners, func(w *sweeps.Trial) bool { return w.Index == t.Index }):
+			indices = slices.Insert(indices, 0, t.Index)
+		case t.Origin.Kind == sweeps.OriginContinued, slices.ContainsFunc(winners, func(w *sweeps.Trial) bool { return file.Budget.Same(w, t) }):
+			indices = append(indices, t.Index)
+		}
+	}
+	return indices, nil
+}
+
+// withRerunHints adds the command that replaces a result with that of a plain run. It is not stored with a warning, because the trials
+// that share the warning change.
+func withRerunHints(sw *sweeps.Sweep, file *spec.Spec, list sweeps.Warnings) sweeps.Warnings {
+	if file.Trainer == spec.Imported {
+		return list
+	}
+	list = slices.Clone(list)
+	for i, w := range list {
+		isMisread := w.Kind == sweeps.WarnMixedReading || w.Kind == sweeps.WarnShortened || w.Kind == sweeps.WarnRepeated
+		needsPlainRun := w.Kind == sweeps.WarnNotContinued && !file.Adjusts()
+		helps := isMisread || w.Kind == sweeps.WarnContinued || w.Kind == sweeps.WarnDiscontinuous || needsPlainRun
+		if !helps || w.Trial == sweeps.WholeSweep {
+			continue
+		}
+		var names []string
+		for _, index := range append([]int64{w.Trial}, w.Others...) {
+			names = append(names, command.Quoted(fmt.Sprintf("%s/%d", sw.Name, index)))
+		}
+		rerun := sweeps.Warning{Fix: fmt.Sprintf("to train from the beginning, run `swath rerun %s --fresh`", strings.Join(names, " "))}
+		list[i].Fix = strings.TrimSpace(rerun.Fix + "\n" + w.Fix)
+	}
+	return list
+}
+
+// warningForTrials returns a warning as one about some trials.
+func warningForTrials(trials []int64, w sweeps.Warning) sweeps.Warning {
+	const maxOthers = 100
+	w.Trial = trials[0]
+	w.Others = trials[1:min(len(trials), maxOthers+1)]
+	w.Truncated = len(trials) > maxOthers+1
+	return w
+}

@@ -1,0 +1,220 @@
+package curves
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// The series of derived metrics are not stored. A View computes them whenever they are read, so they always agree with their inputs
+// and with the current sweep file, even after a resume, a reread or an edit. Only their summaries are stored, in the records of ended
+// trials, like those of any metric.
+
+// View has the metrics of attempts as a sweep defines them: the recorded ones and the derived ones. The attempt of a reused trial
+// belongs to another sweep.
+type View struct {
+	c    *Curves
+	file *spec.Spec // nil if the sweep was removed, or if this version cannot read its file
+	// onlyStable leaves out the derived values that a running attempt could still change. Early stopping judges only the others.
+	onlyStable bool
+}
+
+// ViewOf returns the view of a sweep.
+func (c *Curves) ViewOf(id sweeps.SweepID) (View, error) {
+	file, err := c.currentSpec(id)
+	return View{c: c, file: file}, err
+}
+
+// View returns the view of a sweep with a given file.
+func (c *Curves) View(file *spec.Spec) View { return View{c: c, file: file} }
+
+// Settled returns the view without the derived values that a running attempt could still change.
+func (c *Curves) Settled(file *spec.Spec) View { return View{c: c, file: file, onlyStable: true} }
+
+// File returns the file of the view's sweep; nil if it cannot be read.
+func (v View) File() *spec.Spec { return v.file }
+
+func (v View) derivedNames() []string {
+	if v.file == nil {
+		return nil
+	}
+	return v.file.DerivedMetrics()
+}
+
+func (v View) newDeriver(ref sweeps.AttemptRef) (*spec.Deriver, error) {
+	rows, err := v.c.store.Rows(ref.Sweep, []int64{ref.Index})
+	if ignoreNotFound(err) != nil {
+		return nil, err
+	}
+	recorded, err := v.c.metrics.Summaries(ref)
+	if err != nil {
+		return nil, err
+	}
+	d := &spec.Deriver{Spec: v.file, Read: func(metric string) (points []sweeps.Point, err error) {
+		n := recorded[metric].Count
+		points = make([]sweeps.Point, 0, n+n/16) // more may have arrived
+		err = v.c.metrics.Read(ref, metric, func(p sweeps.Point) bool { points = append(points, p); return true })
+		return points, err
+	}}
+	if len(rows) > 0 && rows[0] != nil {
+		d.Params = rows[0].Params
+	}
+	if !v.onlyStable {
+		d.Count = func(metric string, series []sweeps.Point) (float64, error) {
+			rule, summary := v.file.Counting(metric), summarize(series)
+			if rule.Last == sweeps.AllValues && v.c.printsMean(v.file, ref, metric, summary) {
+				return summary.Last, nil
+			}
+			return rule.Apply(summary, series).Last, nil
+		}
+	}
+	return d, nil
+}
+
+func summarize(series []sweeps.Point) (s sweeps.Summary) {
+	for _, p := range series {
+		s = s.Add(p)
+	}
+	return s
+}
+
+// Derive computes a derived metric of an attempt.
+func (v View) Derive(ref sweeps.AttemptRef, metric string) (spec.Derivation, error) {
+	d, err := v.newDeriver(ref)
+	if err != nil {
+		return spec.Derivation{}, err
+	}
+	return d.Derive(metric)
+}
+
+// Read is [MetricStore.Read].
+func (v View) Read(ref sweeps.AttemptRef, metric string, fn func(sweeps.Point) bool) error {
+	switch derived := v.derivedNames(); {
+	case slices.Contains(derived, metric):
+		series, err := v.Derive(ref, metric)
+		for _, p := range series.Points {
+			if !fn(p) {
+				break
+			}
+		}
+		return err
+	case metric != "" || len(derived) == 0:
+		return v.c.metrics.Read(ref, metric, fn)
+	}
+	all, err := v.Summaries(ref)
+	more := true
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if more && err == nil && name != "" {
+			err = v.Read(ref, name, func(p sweeps.Point) bool { more = fn(p); return more })
+		}
+	}
+	return err
+}
+
+// Summaries is [MetricStore.Summaries].
+func (v View) Summaries(ref sweeps.AttemptRef) (map[string]sweeps.Summary, error) {
+	metrics, err := v.c.metrics.Summaries(ref)
+	if err != nil {
+		return nil, err
+	}
+	return metrics, v.addDerived(ref, metrics)
+}
+
+// addDerived adds the derived metrics to the summaries of an attempt's recorded series.
+func (v View) addDerived(ref sweeps.AttemptRef, metrics map[string]sweeps.Summary) error {
+	names := v.derivedNames()
+	if len(names) == 0 || len(metrics) == 0 {
+		return nil
+	}
+	d, err := v.newDeriver(ref)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		series, err := d.Derive(name)
+		if err != nil {
+			return fmt.Errorf("derive %q of %s: %w", name, ref, err)
+		}
+		if delete(metrics, name); len(series.Points) > 0 {
+			metrics[name] = summarize(series.Points)
+		}
+	}
+	return nil
+}
+
+// ValueAt returns the objective's value at a checkpoint. If the objective is derived, the worker has sent the value of its first input.
+// The points may arrive after the checkpoint, so a sweep that ranks checkpoints waits briefly for them.
+func (c *Curves) ValueAt(ctx context.Context, ref sweeps.AttemptRef, ckpt sweeps.Checkpoint) float64 {
+	v, err := c.ViewOf(ref.Sweep)
+	if err != nil {
+		return math.NaN()
+	}
+	if v.file == nil || !v.file.IsDerived(v.file.Objective.Name) || math.IsNaN(ckpt.Value) {
+		return ckpt.Value
+	}
+	for range 40 {
+		value, known, err := v.derivedObjectiveAt(ref, ckpt)
+		if known {
+			return value
+		}
+		if err != nil || v.file.Retention.Best == 0 || ctx.Err() != nil {
+			break
+		}
+		time.Sleep(25 * time.Millisecond)
+	}
+	return math.NaN() // a final checkpoint gets the last value when its trial ends
+}
+
+// derivedObjectiveAt returns the derived objective at the step at which its first input had a checkpoint's value.
+func (v View) derivedObjectiveAt(ref sweeps.AttemptRef, ckpt sweeps.Checkpoint) (value float64, known bool, err error) {
+	d, err := v.newDeriver(ref)
+	if err != nil {
+		return 0, false, err
+	}
+	input, err := d.Derive(v.file.ReadObjective())
+	if err != nil {
+		return 0, false, err
+	}
+	var saved *sweeps.Point
+	for i, p := range input.Points {
+		if p.Value == ckpt.Value && (saved == nil || p.Step <= ckpt.Step) {
+			saved = &input.Points[i]
+		}
+	}
+	if saved == nil {
+		return 0, false, nil
+	}
+	d.Count = func(_ string, series []sweeps.Point) (float64, error) { return series[len(series)-1].Value, nil } // no mean describes one model
+	objective, err := d.Derive(v.file.Objective.Name)
+	for _, p := range objective.Points {
+		if p.Progress() == saved.Progress() {
+			value, known = p.Value, true
+		}
+	}
+	return value, known, err
+}
+
+// dropObjectiveAdvice drops a worker's advice that the objective has no value, if it is about an input of a derived objective.
+// DerivedWarnings reports that for every input.
+func (c *Curves) dropObjectiveAdvice(id sweeps.SweepID, out *sweeps.Outcome, metrics map[string]sweeps.Summary) error {
+	if out.Hint.Text == "" {
+		return nil
+	}
+	file, err := c.currentSpec(id)
+	if file == nil || !file.IsDerived(file.Objective.Name) || metrics[file.ReadObjective()].Count > 0 {
+		return err
+	}
+	if out.Hint.Kind == sweeps.WarnPattern {
+		out.Hint = sweeps.Hint{}
+	}
+	if out.Resumption != nil {
+		out.Resumption.Warnings = out.Resumption.Warnings.Without(sweeps.WarnPattern)
+	}
+	return nil
+}

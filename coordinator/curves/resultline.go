@@ -1,0 +1,151 @@
+package curves
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// Reading printed output is a guess, so users see the line of the value by which a trial is ranked.
+
+// linePosition is twice the offset of a line in an attempt's output, plus the index of its stream.
+type linePosition = int64
+
+// locateLine returns where a line lies, or -1. Colors may keep its text from being found.
+func (o *recordedOutput) locateLine(line sweeps.PrintedLine) linePosition {
+	const document = 64 << 10 // a value of a JSON document is complete only at its last line
+	i := slices.Index(outputStreams[:], line.Stream)
+	if line.End < 1 || line.End > int64(len(o.text[i])) {
+		return -1
+	}
+	from, at := max(line.End-document, 0), line.End-1
+	before := o.text[i][from:line.End]
+	n := bytes.LastIndex(before, []byte(strings.Trim(line.Text, "…")))
+	if n < 0 {
+		n = lastFieldOffset(before, line.Text)
+	}
+	if n >= 0 {
+		at = from + int64(n)
+	}
+	if at >= o.gaps[i].offset {
+		at += o.gaps[i].size
+	}
+	return 2*at + int64(i)
+}
+
+// lastFieldOffset returns the last offset of a document's field in some output, or -1. A survey quotes a field with its path, as in
+// "scores.val: 0.8", whereas its line has only the last key.
+func lastFieldOffset(output []byte, field string) int {
+	path, value, isField := strings.Cut(field, ": ")
+	last := -1
+	for isField && last < 0 {
+		for _, format := range []string{`"%s": %s`, `'%s': %s`, `"%s":%s`} {
+			last = max(last, bytes.LastIndex(output, fmt.Appendf(nil, format, path, value)))
+		}
+		_, path, isField = strings.Cut(path, ".")
+	}
+	return last
+}
+
+// findValueLine returns the place of a value of the objective among the curves of a survey; -1 if the attempt has not printed it.
+func findValueLine(found []sweeps.PrintedCurve, value float64, step int64) linePosition {
+	place := linePosition(-1)
+	for _, curve := range found {
+		for _, line := range curve.Lines {
+			if line.Value == value && (place < 0 || line.Step == step) {
+				place = line.Place
+			}
+		}
+	}
+	return place
+}
+
+// hasPrintedResult reports whether the result of a sweep's trials is a single printed value.
+func (v View) hasPrintedResult(sw *sweeps.Sweep) bool {
+	name := v.file.Objective.Name
+	from := v.c.Source(&sweeps.SweepStatus{Sweep: sw})
+	hasLines := sw.Unit != "" && sw.Logger == "" // an excerpt may lack the line, but only a printed objective has a unit
+	if from != nil {
+		hasLines = from.Line != "" && from.Logger == ""
+	}
+	isPrinted := hasLines && !sw.CountedLines.Reported && v.file.Trainer == ""
+	counting := v.file.Counting(name)
+	return isPrinted && v.c.cfg.SurveyOutput != nil && !v.file.IsDerived(name) && (counting.Best() || counting.Last == 1)
+}
+
+// surveyFunc finds the metrics in an attempt's output, or in an excerpt of it. Long curves keep their values at a step.
+type surveyFunc func(ref sweeps.AttemptRef, step int64) ([]sweeps.PrintedCurve, error)
+
+// quoteResultLine returns the line of a trial's selected value with some lines on each side, and its index among them. There are no lines unless
+// that line has the value. survey is for the attempts whose marks do not have its place.
+func (v View) quoteResultLine(sw *sweeps.Sweep, t *sweeps.Trial, around int, survey surveyFunc) (lines []string, own int, err error) {
+	objective := v.file.Objective
+	value, step := t.Metrics[objective.Name].Best(objective.Goal)
+	var printer sweeps.AttemptRef
+	place := linePosition(-1)
+	for ref, err := range v.c.lineage(t.Latest()) {
+		if err != nil || v.c.logs.Shortened(ref.Sweep) {
+			return nil, 0, err
+		}
+		found, err := v.c.locateValue(ref, value, step, survey)
+		if err != nil {
+			return nil, 0, err
+		}
+		if found < 0 {
+			continue
+		}
+		printer, place = ref, found
+		if !v.file.Counting(objective.Name).Best() { // of equal values the first is the best, so an earlier attempt may still have it
+			break
+		}
+	}
+	if place < 0 {
+		return nil, 0, nil
+	}
+	const window = 16 << 10
+	from := max(place/2-window, 0)
+	text, err := v.c.logs.Read(printer, outputStreams[place%2], from, 2*window)
+	if err != nil || int64(len(text)) <= place/2-from {
+		return nil, 0, err
+	}
+	sweeps.JoinShortened(text)
+	lines, own = v.c.cfg.QuoteOutput(string(text), int(place/2-from), around, value, sw.Unit)
+	return lines, own, nil
+}
+
+// locateValue returns where an attempt has printed a value of the objective, or -1.
+func (c *Curves) locateValue(ref sweeps.AttemptRef, value float64, step int64, survey surveyFunc) (linePosition, error) {
+	m, _, err := c.readMarks(ref)
+	if err != nil || (m.hasResult && m.result == value) {
+		return m.place, err
+	}
+	found, err := survey(ref, step)
+	return findValueLine(found, value, step), err
+}
+
+// ExplainResult shows the printed lines around the value by which a trial is ranked.
+func (c *Curves) ExplainResult(sw *sweeps.Sweep, file *spec.Spec, t *sweeps.Trial) ([]string, error) {
+	v := View{c: c, file: file}
+	if !v.hasPrintedResult(sw) || t.Metrics[file.Objective.Name].Count == 0 {
+		return nil, nil
+	}
+	lines, own, err := v.quoteResultLine(sw, t, 3, v.surveyAttempt)
+	if len(lines) == 0 {
+		return nil, err
+	}
+	value, _ := t.Metrics[file.Objective.Name].Best(file.Objective.Goal)
+	shown := []string{fmt.Sprintf("its result, %s %s, was read from the marked line:", file.Objective.Name, results.FormatNumber(value))}
+	for i, line := range lines {
+		if i == own {
+			shown = append(shown, "  > "+line)
+		} else {
+			shown = append(shown, "  | "+line)
+		}
+	}
+	return shown, nil
+}

@@ -1,0 +1,51 @@
+package dispatch
+
+import (
+	"slices"
+
+	"swath/sweeps"
+)
+
+// A trial that needs longer than a scheduler's job lasts, and cannot resume, would start over in every job. It gets a second job, which
+// may be longer or faster, and then fails.
+
+const timeLimitFix = "give the jobs more time, with the launcher's -- --time=LIMIT or else timeout in the sweep file, " +
+	"or let the script resume from checkpoints; then rerun the failed trials"
+
+// markWastedAllocation marks the outcome of an attempt that has wasted a whole allocation. Outlasted stays set only if the trial must fail.
+func (p *Policy) markWastedAllocation(t *sweeps.Trial, out sweeps.Outcome) sweeps.Outcome {
+	if !out.Outlasted {
+		return out
+	}
+	progressed := 0 // the last attempt that saved a checkpoint from which the script resumes
+	ignoredCheckpoint := out.Resumption != nil && out.Resumption.Warnings.Has(sweeps.WarnRestarted)
+	if len(t.Checkpoints) > 0 && !p.StartsOver && !ignoredCheckpoint {
+		progressed = t.Checkpoints[0].Attempt
+	}
+	out.Outlasted = false
+	switch {
+	case out.Class != sweeps.ClassPreempted, progressed == t.Attempt:
+	case wastedAllocationAfter(t, progressed):
+		out.Outlasted = true
+		out.Message = "it used two whole jobs without progress: " + out.Message
+		out.Hint = sweeps.Hintf(sweeps.WarnRemark, "it cannot finish within the time limit of a job; hint: %s", timeLimitFix)
+	default:
+		out.Hint = sweeps.Hintf(sweeps.WarnTimeLimit, "it starts over, because %s, and fails if that happens again; hint: %s", out.Message, timeLimitFix)
+	}
+	return out
+}
+
+// wastedAllocationAfter reports whether one of the trial's latest interrupted attempts has wasted an allocation.
+func wastedAllocationAfter(t *sweeps.Trial, attempt int) bool {
+	for _, a := range slices.Backward(t.Past) {
+		interrupted := a.Outcome.Class == sweeps.ClassPreempted || a.Outcome.Class == sweeps.ClassLost
+		wasRerun := a.Outcome.Hint.Kind == sweeps.WarnRemark // after it had failed above
+		if a.Attempt <= attempt || !interrupted || wasRerun {
+			break
+		}
+		if a.Outcome.Hint.Kind == sweeps.WarnTimeLimit {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,141 @@
+package dispatch
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"swath/sweeps"
+)
+
+// A worker restores a trial's checkpoint before it starts the script, and reports a failure instead of starting from the beginning.
+// If the checkpoint is missing or corrupt, the trial falls back to the previous one. If the worker is at fault, usually because its
+// disk is full, the trial waits for another worker, or tries again after a backoff. Neither counts as a retry or as a lost worker.
+//
+// Which workers failed is kept in memory only. After a restart of the coordinator, each may fail once more.
+
+const (
+	maxRestoreBackoff  = time.Minute
+	maxRestoreFailures = 100 // remembered for a trial
+)
+
+// recordRestoreResult applies the result of restoring the checkpoint of an attempt that has ended. It reports whether the restore failed.
+func (s *State) recordRestoreResult(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome) (failed bool) {
+	if out.Resumption == nil || !out.Resumption.Unrestored {
+		if !t.Started.IsZero() {
+			s.clearRestoreFailures(sw, t)
+		}
+		return false
+	}
+	if s.dropUnusableCheckpoint(sw, t, out) {
+		s.clearRestoreFailures(sw, t)
+		return true
+	}
+	if sw.waiting.restoreFailures == nil {
+		sw.waiting.restoreFailures = map[int64][]sweeps.WorkerID{}
+	}
+	failures := append(sw.waiting.restoreFailures[t.Index], w.ID)
+	sw.waiting.restoreFailures[t.Index] = failures[max(0, len(failures)-maxRestoreFailures):]
+	fix := "free disk space on that worker, or start another worker; the checkpoint is intact"
+	if i := t.ResumePoint(); i >= 0 && t.Checkpoints[i].Shared {
+		fix = "the trial needs a worker that has the directory of --shared-checkpoints mounted, and room for the checkpoint"
+	}
+	s.warn(sw, t, sweeps.Warning{Kind: sweeps.WarnUnrestored, Problem: "is waiting, because " + out.Describe(), Fix: fix})
+	return true
+}
+
+// dropUnusableCheckpoint removes a checkpoint that no worker can restore from the trial's record, and reports whether there was one.
+func (s *State) dropUnusableCheckpoint(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) bool {
+	if out.Resumption == nil || out.Resumption.Unusable == "" {
+		return false
+	}
+	isUnusable := func(c sweeps.Checkpoint) bool { return c.Digest == out.Resumption.Unusable }
+	if !slices.ContainsFunc(t.Checkpoints, isUnusable) {
+		return true // another machine of the attempt has reported it
+	}
+	fix := "unless you deleted the checkpoint, check the coordinator's disk and its --checkpoint-quota"
+	if t.Checkpoints[slices.IndexFunc(t.Checkpoints, isUnusable)].Shared {
+		fix = "check the directory of --shared-checkpoints, which backups do not include, and whether the cluster purges old files there"
+	}
+	t.Checkpoints = slices.DeleteFunc(slices.Clone(t.Checkpoints), isUnusable) // a record that is being written may share the slice
+	next := "starts from the beginning"
+	if i := t.ResumePoint(); i >= 0 {
+		next = "falls back to " + describeCheckpoint(t.Checkpoints[i])
+	}
+	s.withdrawWarning(sw, t, sweeps.WarnMissing)
+	s.warn(sw, t, sweeps.Warning{
+		Kind:    sweeps.WarnMissing,
+		Problem: fmt.Sprintf("%s, because %s", next, out.Describe()),
+		Fix:     fix,
+	})
+	return true
+}
+
+// clearRestoreFailures forgets the workers that failed to restore a trial's checkpoint, and withdraws the warning.
+func (s *State) clearRestoreFailures(sw *sweep, t *sweeps.Trial) {
+	delete(sw.waiting.restoreFailures, t.Index)
+	s.withdrawWarning(sw, t, sweeps.WarnUnrestored)
+}
+
+// needsNewRestoreFeatures reports whether the trial resumes from a checkpoint that released workers may be unable to restore.
+func needsNewRestoreFeatures(t *sweeps.Trial) bool {
+	i := t.ResumePoint()
+	return i >= 0 && (t.Checkpoints[i].Links || t.Checkpoints[i].Shared)
+}
+
+// explainOldWorkers says why some connected workers cannot restore a checkpoint; empty if all can.
+func (s *State) explainOldWorkers(c sweeps.Checkpoint) string {
+	switch {
+	case !slices.ContainsFunc(s.sortedWorkers, func(w *worker) bool { return w.connected && !w.Restores(c, s.cfg.ReadsShared) }):
+		return ""
+	case c.Links:
+		return "that checkpoint has symbolic links, which some of the workers are too old to restore; hint: upgrade them"
+	}
+	return "that checkpoint is on shared storage, which some of the workers are too old to read; hint: upgrade them, or start the coordinator where it can read --shared-checkpoints"
+}
+
+// supportsCheckpoint reports whether a worker's version can restore a trial's checkpoint.
+func (s *State) supportsCheckpoint(t *sweeps.Trial, w *worker) bool {
+	return !needsNewRestoreFeatures(t) || w.Restores(t.Checkpoints[t.ResumePoint()], s.cfg.ReadsShared)
+}
+
+// mayRestoreOn reports whether a waiting trial's checkpoint allows it to start on a worker. A worker that failed to restore it gets
+// another try only if all suitable workers have failed.
+func (s *State) mayRestoreOn(sw *sweep, t *sweeps.Trial, w *worker) bool {
+	failed := sw.waiting.restoreFailures[t.Index]
+	if !s.supportsCheckpoint(t, w) || !slices.Contains(failed, w.ID) {
+		return s.supportsCheckpoint(t, w)
+	}
+	untried := func(other *worker) bool {
+		return s.supportsCheckpoint(t, other) && !slices.Contains(failed, other.ID) && !s.avoidsWorker(sw, other) && sw.hasEnoughMemoryOn(t, other)
+	}
+	return sw.request.suitableWorkers.firstMatch(untried) == nil
+}
+
+// hasNewTrialFor reports whether the sweep's next new trial is known, and the worker can restore the checkpoint that it inherits.
+func (s *State) hasNewTrialFor(sw *sweep, w *worker) bool {
+	if sw.hasVaryingRequests() && !sw.headIsNext {
+		return false
+	}
+	return sw.head != nil && (sw.head.Checkpoint == nil || w.Restores(*sw.head.Checkpoint, s.cfg.ReadsShared))
+}
+
+// SharedMounted says that a worker has begun to see a shared checkpoint directory.
+type SharedMounted struct{}
+
+func (SharedMounted) event() {}
+
+// onSharedMounted ends the backoff of the trials that wait for a checkpoint on shared storage.
+func (s *State) onSharedMounted(now time.Time) {
+	for _, sw := range s.sweeps {
+		for index := range sw.waiting.restoreFailures {
+			t := sw.waiting.find(index)
+			if t == nil || !t.NotBefore.After(now) || t.ResumePoint() < 0 || !t.Checkpoints[t.ResumePoint()].Shared {
+				continue
+			}
+			sw.waiting.remove(t)
+			t.NotBefore, s.dirtyTrials[t.TrialKey] = time.Time{}, t
+			sw.waiting.push(t)
+		}
+	}
+}

@@ -1,0 +1,19 @@
+package dispatch
+
+import "swath/sweeps"
+
+// Starting reports whether nothing blocks a sweep: one of its trials has a slot on a connected worker, or the coordinator is choosing
+// its next trials. The sweep may still have no process, for example while a worker preloads imports.
+func (s *State) Starting(id sweeps.SweepID) bool {
+	sw := s.sweeps[id]
+	if sw == nil || sw.State != sweeps.SweepRunning {
+		return false
+	}
+	for _, t := range sw.running {
+		if w := s.workers[t.Worker]; w != nil && w.connected && !w.isQueued(t) {
+			return true
+		}
+	}
+	awaitsProposal := sw.proposal.question != 0 && sw.proposal.answer == nil && !sw.proposal.exhausted
+	return sw.roundQuestion != 0 || awaitsProposal
+}

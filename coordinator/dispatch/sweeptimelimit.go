@@ -1,0 +1,90 @@
+package dispatch
+
+import (
+	"fmt"
+	"time"
+
+	"swath/sweeps"
+)
+
+// A sweep's time limit counts while at least one of its trials has a slot of a worker. A sweep that waits for workers,
+// is paused, or whose coordinator does not run, uses no time.
+
+// runClock measures how long a sweep has run.
+type runClock struct {
+	trialsWithSlot map[int64]bool // the trials that have a slot, by index
+	countedUntil   time.Time      // up to when the sweep's Ran is computed
+}
+
+// runTimeSaveInterval is how often the time that a sweep has run is written down while nothing else happens to it. A coordinator
+// that is killed loses no more than that.
+const runTimeSaveInterval = 10 * time.Second
+
+// updateRunTime adds the time since the last tally to the sweep's Ran, if a trial of it had a slot.
+func (sw *sweep) updateRunTime(now time.Time) {
+	if len(sw.trialsWithSlot) > 0 && !sw.policy.Dormant {
+		sw.Ran += max(0, now.Sub(sw.countedUntil))
+	}
+	sw.countedUntil = now
+}
+
+// setHasSlot notes whether a trial has a slot.
+func (s *State) setHasSlot(sw *sweep, t *sweeps.Trial, slot bool) {
+	if sw.trialsWithSlot[t.Index] == slot {
+		return
+	}
+	sw.updateRunTime(s.now)
+	if !slot {
+		delete(sw.trialsWithSlot, t.Index)
+		return
+	}
+	if sw.trialsWithSlot == nil {
+		sw.trialsWithSlot = map[int64]bool{}
+	}
+	sw.trialsWithSlot[t.Index] = true
+}
+
+// setHasSlotOn is occupies, as seen from one worker of the trial: of several machines the first counts.
+func (s *State) setHasSlotOn(w *worker, sw *sweep, t *sweeps.Trial, slot bool) {
+	if w.ID == t.Worker {
+		s.setHasSlot(sw, t, slot)
+	}
+}
+
+// saveRunTimeIfDue marks the sweep as changed if its time was not written down for a while.
+func (s *State) saveRunTimeIfDue(now time.Time, sw *sweep) {
+	if sw.policy.TimeLimit > 0 && !sw.policy.Dormant && len(sw.trialsWithSlot) > 0 && now.Sub(sw.countedUntil) >= runTimeSaveInterval {
+		sw.updateRunTime(now)
+		s.markDirty(sw)
+	}
+}
+
+// Ran is how long trials of a sweep have run, as its time limit counts; 0 for a sweep that has ended.
+func (s *State) Ran(now time.Time, id sweeps.SweepID) time.Duration {
+	sw := s.sweeps[id]
+	if sw == nil {
+		return 0
+	}
+	sw.updateRunTime(now)
+	return sw.Ran
+}
+
+// enforceTimeLimit cancels the sweep if its time is up.
+func (s *State) enforceTimeLimit(now time.Time, sw *sweep) {
+	if end := sw.deadline(); !end.IsZero() && !end.After(now) {
+		sw.updateRunTime(now) // so that the record shows that the time is used up
+		s.cancel(now, sw, fmt.Sprintf("it reached its time limit of %s", sw.policy.TimeLimit))
+	}
+}
+
+// deadline is when the sweep's time is up if its trials continue; zero for never.
+func (sw *sweep) deadline() time.Time {
+	if sw.policy.TimeLimit <= 0 || sw.policy.Dormant || sw.State == sweeps.SweepCancelling {
+		return time.Time{}
+	}
+	left := sw.policy.TimeLimit - sw.Ran
+	if left > 0 && len(sw.trialsWithSlot) == 0 {
+		return time.Time{}
+	}
+	return sw.countedUntil.Add(left)
+}

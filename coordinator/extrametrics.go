@@ -1,0 +1,151 @@
+package coordinator
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"swath/coordinator/curves"
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/columns"
+)
+
+// This file answers the questions that ask for more than a sweep's listed metrics.
+
+const (
+	// maxTrialsWithUnlisted limits the trials of a sweep whose unlisted metrics are read although nobody has asked for them.
+	maxTrialsWithUnlisted = 2000
+	// sampledTrials is how many trials are searched for a name. A misspelled one must not cost a pass over a large sweep.
+	sampledTrials = 500
+)
+
+// Extras selects what to add to the records of trials.
+type Extras struct {
+	NamedIn    string   // the unlisted metrics that this text of a question names
+	AllMetrics bool     // all unlisted metrics that are measured
+	Config     []string // these keys of config files, as parameters with [sweeps.ConfigPrefix]
+
+	settings bool // with AllMetrics, the other unlisted metrics too
+}
+
+// AllColumns is like [Coordinator.Columns], with all unlisted metrics unless the sweep is large.
+func (c *Coordinator) AllColumns(sw *sweeps.Sweep) ([]*columns.Batch, error) {
+	if sw.Dispatched <= maxTrialsWithUnlisted {
+		if list, err := c.ColumnsWith(sw, Extras{AllMetrics: true, settings: true}); list != nil || err != nil {
+			return list, err
+		}
+	}
+	return c.Columns(string(sw.ID))
+}
+
+// ColumnsWith is like [Coordinator.Columns], with extras. It returns nil if the trials have none.
+func (c *Coordinator) ColumnsWith(sw *sweeps.Sweep, extras Extras) ([]*columns.Batch, error) {
+	if v, err := c.curves.ViewOf(sw.ID); err != nil || (!v.HasUnlisted() && extras.Config == nil) {
+		return nil, err
+	}
+	found, left := false, sampledTrials
+	list, err := results.Trials(func(fn func(*sweeps.Trial) bool) error {
+		return c.TrialsWith(sw, extras, func(t *sweeps.Trial, hasExtras bool) bool {
+			found, left = found || hasExtras, left-1
+			return (found || left > 0 || extras.AllMetrics) && fn(t)
+		})
+	}).ByColumn()
+	if !found {
+		list = nil
+	}
+	return list, err
+}
+
+// TrialsWith is like [Coordinator.Trials], with extras.
+func (c *Coordinator) TrialsWith(sw *sweeps.Sweep, extras Extras, fn func(t *sweeps.Trial, hasExtras bool) bool) error {
+	v, err := c.curves.ViewOf(sw.ID)
+	var catalog sweeps.MetricCatalog
+	if err == nil && extras.AllMetrics && !extras.settings {
+		catalog, err = c.Catalog(sw)
+	}
+	if err != nil {
+		return err
+	}
+	configs := configReader{c, v.File(), map[string]*storedProject{}}
+	isWanted := func(name string) bool {
+		return (extras.AllMetrics && catalog.Kind(name).IsMeasured()) || mentionsName(extras.NamedIn, name)
+	}
+	var failed error
+	err = c.Trials(string(sw.ID), func(t *sweeps.Trial) bool {
+		with, metricsErr := withUnlistedMetrics(v, t, isWanted)
+		params, configErr := configs.columnValues(t, extras.Config)
+		failed = cmp.Or(metricsErr, configErr)
+		if failed != nil {
+			return false
+		}
+		if len(params) > 0 {
+			maps.Copy(params, t.Params)
+			with.Params = params
+		}
+		return fn(with, len(with.Metrics) > len(t.Metrics) || len(params) > 0)
+	})
+	return cmp.Or(failed, err)
+}
+
+// WithAllMetrics returns a trial with the metrics that it has in [Coordinator.AllColumns].
+func (c *Coordinator) WithAllMetrics(sw *sweeps.Sweep, t *sweeps.Trial) (*sweeps.Trial, error) {
+	v, err := c.curves.ViewOf(sw.ID)
+	if err != nil || sw.Dispatched > maxTrialsWithUnlisted {
+		return t, err
+	}
+	return withUnlistedMetrics(v, t, func(string) bool { return true })
+}
+
+// withUnlistedMetrics returns a copy of a trial that has the wanted unlisted metrics, as if the sweep file listed them. Every row with such
+// metrics is built from it.
+func withUnlistedMetrics(v curves.View, t *sweeps.Trial, isWanted func(metric string) bool) (*sweeps.Trial, error) {
+	metrics, err := v.UnlistedSummaries(t)
+	maps.DeleteFunc(metrics, func(name string, _ sweeps.Summary) bool { return !isWanted(name) })
+	with := *t
+	if len(metrics) > 0 {
+		maps.Copy(metrics, t.Metrics)
+		with.Metrics = metrics
+	}
+	return &with, err
+}
+
+// MeasuredSeries is like [Coordinator.Series] for all trials and metrics, including the unlisted ones that are measured.
+func (c *Coordinator) MeasuredSeries(sw *sweeps.Sweep, fn func(*sweeps.Trial, []sweeps.Point) bool) error {
+	view, err := c.curves.ViewOf(sw.ID)
+	if err != nil {
+		return err
+	}
+	r := seriesReader{view: view, fn: fn, names: map[string]bool{}, wantsMore: true}
+	err = c.TrialsWith(sw, Extras{AllMetrics: true}, func(t *sweeps.Trial, _ bool) bool {
+		for _, r.metric = range slices.Sorted(maps.Keys(t.Metrics)) {
+			if !r.read(t) {
+				return false
+			}
+		}
+		return true
+	})
+	return cmp.Or(r.err, err)
+}
+
+// mentionsName reports whether a text has a name that is not a part of a longer one.
+func mentionsName(text, name string) bool {
+	inName := func(r rune, _ int) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }
+	for from := 0; ; from++ {
+		i := strings.Index(text[from:], name)
+		if i < 0 {
+			return false
+		}
+		from += i
+		before := text[:from]
+		for _, namespace := range []string{"metrics.", "best.", "best_step."} {
+			before = strings.TrimSuffix(before, namespace)
+		}
+		if !inName(utf8.DecodeLastRuneInString(strings.TrimSuffix(before, "."))) && !inName(utf8.DecodeRuneInString(text[from+len(name):])) {
+			return true
+		}
+	}
+}

@@ -1,0 +1,98 @@
+package files
+
+import (
+	"archive/tar"
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"swath/sweeps"
+)
+
+// A rerun loses nothing: the model and the artifacts of a result are first copied to its [sweeps.ReplacedDir], which no quota evicts.
+
+// KeepResult makes these copies for a trial. artifacts are those of its sweep.
+func (fs *Files) KeepResult(t *sweeps.Trial, artifacts []sweeps.Artifact) error {
+	for _, a := range artifacts {
+		if a.Ref.Index == t.Index && !a.IsReplaced() && !t.IsRetired(a.Ref.Attempt) {
+			if err := fs.Artifacts.copyTo(a, sweeps.ReplacedDir(t.Attempt)); err != nil {
+				return err
+			}
+		}
+	}
+	stored, err := fs.CheckpointsOf(t)
+	for i, k := range stored {
+		name := "checkpoint"
+		if i > 0 {
+			name = fmt.Sprintf("checkpoint-%d", k.Step)
+		}
+		if k.Attempt > t.Replaced() {
+			err = errors.Join(err, fs.unpackAsArtifacts(k.Digest, sweeps.Artifact{Ref: t.Latest(), Name: sweeps.ReplacedDir(t.Attempt) + name, Saved: k.Saved, Worker: t.WorkerName}))
+		}
+	}
+	return err
+}
+
+// copyTo copies an artifact into a directory. If only its worker has the content, the worker keeps that.
+func (ar *Artifacts) copyTo(a sweeps.Artifact, dir string) error {
+	content, err := ar.contents.Open(a.Ref.TrialKey, a.Name)
+	a.Name = dir + a.Name
+	if isNotFound(err) {
+		return ar.contents.Put(a, nil)
+	} else if err != nil {
+		return err
+	}
+	return errors.Join(ar.putIfRoom(a, content), content.Close())
+}
+
+func (ar *Artifacts) putIfRoom(a sweeps.Artifact, content io.Reader) error {
+	if !ar.hasRoom(a.Size) {
+		return fmt.Errorf("%w: the coordinator's disk has no room for them", sweeps.ErrStorage)
+	}
+	return ar.contents.Put(a, content)
+}
+
+// unpackAsArtifacts stores the files of a checkpoint as artifacts in the directory that dir names. A rerun is the remedy for a missing or damaged
+// checkpoint, so that is no error.
+func (fs *Files) unpackAsArtifacts(digest string, dir sweeps.Artifact) error {
+	read, err := fs.OpenBlob(digest)
+	archive := tar.NewReader(bufio.NewReaderSize(&blobReader{read: read}, 1<<20))
+	for err == nil {
+		var h *tar.Header
+		if h, err = archive.Next(); err != nil {
+			break
+		}
+		if name, isSaved := strings.CutPrefix(h.Name, "checkpoint/"); isSaved && h.Typeflag == tar.TypeReg { // see package bundle
+			file := dir
+			file.Name, file.Size = dir.Name+"/"+name, h.Size
+			err = fs.Artifacts.putIfRoom(file, archive)
+		}
+	}
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, tar.ErrHeader) || isNotFound(err) {
+		return nil
+	}
+	return err
+}
+
+type blobReader struct {
+	read   func(offset int64, limit int) ([]byte, error)
+	offset int64
+}
+
+func (r *blobReader) Read(p []byte) (int, error) {
+	b, err := r.read(r.offset, len(p))
+	r.offset += int64(len(b))
+	if len(b) == 0 && err == nil {
+		err = io.EOF
+	}
+	return copy(p, b), err
+}
+
+// replacedModels returns the files that unpackAsArtifacts has stored for a sweep. They are freed with its checkpoints.
+func (ar *Artifacts) replacedModels(id sweeps.SweepID) ([]sweeps.Artifact, error) {
+	list, err := ar.List(id)
+	return slices.DeleteFunc(list, func(a sweeps.Artifact) bool { return !a.IsReplacedModel() }), err
+}

@@ -1,0 +1,60 @@
+package coordinator
+
+import (
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// A warning stays with the sweep that ran a trial, and its remedy is to run the trial again. So a result that a warning casts doubt on
+// is not reused. The warnings about the objective and derived metrics are the exception: the new sweep computes its own.
+
+// sourceSweep is a sweep that has results to reuse, with its file.
+type sourceSweep struct {
+	*sweeps.Sweep
+	file *spec.Spec
+}
+
+// sourceSweeps has the sweeps that one lookup of results has read.
+type sourceSweeps map[sweeps.SweepID]*sourceSweep
+
+// readSourceSweep returns a sweep; nil if it was removed, or it or its file cannot be read.
+func (c *Coordinator) readSourceSweep(sources sourceSweeps, id sweeps.SweepID) *sourceSweep {
+	if sources[id] == nil {
+		sw, err := c.store.Sweep(string(id))
+		if err != nil {
+			return nil
+		}
+		l, err := c.specs.get(sw)
+		if err != nil {
+			return nil
+		}
+		sources[id] = &sourceSweep{sw, l.spec}
+	}
+	return sources[id]
+}
+
+// isUnsafeToReuse reports whether a sweep of the file must not take a trial's result, because of a warning or a fault of an older release.
+func (c *Coordinator) isUnsafeToReuse(sources sourceSweeps, file *spec.Spec, t *sweeps.Trial) bool {
+	owner, ran := c.readSourceSweep(sources, t.Sweep), c.readSourceSweep(sources, t.Latest().Sweep) // they differ if the trial is itself reused
+	if owner == nil || ran == nil {
+		return true
+	}
+	// Only a file that names its sources can get mixed versions. Any other selects its own version.
+	isMixed := len(file.ReuseFrom) > 0 && c.mixesVersions(ran.Sweep)
+	return isMixed || ran.Warnings.Doubt(t.Latest().Index) || isContinuedByDefault(owner.Sweep, owner.file, t) || hasOlderRules(ran.file, file)
+}
+
+// hasOlderRules reports whether a source read its output or edited its configs by a rule that is corrected for the file. The source's own
+// warnings do not tell, because they are only about its winner.
+func hasOlderRules(source, file *spec.Spec) bool {
+	hasOldReading := file.ReadsFinalValues() && !source.ReadsFinalValues()
+	hasWrongConfig := file.Config == sweeps.ConfigNamedOnly && source.Config == sweeps.ConfigDefault
+	hasWrongKeys := file.Config == sweeps.ConfigExactOnly && !source.Config.IsExact()
+	return source.Trainer == "" && (hasOldReading || hasWrongConfig || hasWrongKeys) // an import is a trainer too
+}
+
+// mixesVersions reports whether the results of a sweep come from several versions of the code or the data.
+func (c *Coordinator) mixesVersions(source *sweeps.Sweep) bool {
+	warnings := c.recordedWarnings(source)
+	return warnings.Has(sweeps.WarnDataChanged) || (len(source.Codes) > 1 && warnings.Has(sweeps.WarnCodeChanged))
+}

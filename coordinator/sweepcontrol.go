@@ -1,0 +1,267 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"swath/coordinator/dispatch"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// Submit records a sweep and begins to hand out its trials. A file that does not parse gives ErrInvalid, a name that is taken
+// ErrExists. But if the file's name is that of another user's sweep, the name of the submitter is added to it.
+func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.SweepStatus, error) {
+	if s.ID == "" {
+		return nil, fmt.Errorf("%w: a submission needs an id", sweeps.ErrInvalid)
+	}
+	l, err := parseNewSpec(s.Source, s.File)
+	if err != nil {
+		return nil, err
+	}
+	if len(l.spec.Refused) > 0 {
+		return nil, l.spec.Refused
+	}
+	name := cmp.Or(s.Name, l.spec.Name)
+	if err := sweeps.CheckName(name); err != nil {
+		return nil, err
+	}
+	reuse := l.spec.Reuse
+	if s.Reuse != nil {
+		reuse = *s.Reuse
+	}
+	if reuse {
+		if err := l.spec.CheckReuse(); err != nil {
+			return nil, err
+		}
+	}
+	if err := c.checkSourceSweepsExist(l.spec); err != nil {
+		return nil, err
+	}
+	if err := c.checkDependencies(s.ID, l.spec.After); err != nil {
+		return nil, err
+	}
+	if err := c.Files.CheckData(s.ID, s.Data, s.Code); err != nil {
+		return nil, err
+	}
+	if l.spec.Command != nil && s.Code.Config == sweeps.ConfigDefault {
+		s.Code.Config = sweeps.ConfigNamed
+	}
+	l.spec.Config, l.spec.SeedName = s.Code.Config, s.Code.SeedName
+	c.specs.Put(s.ID, l)
+	c.cacheSourceList(s.ID, s.Text)
+	submit := func(name string) error {
+		return c.applyEvent(ctx, dispatch.Submit{
+			Sweep: &sweeps.Sweep{ID: s.ID, Name: name, Source: s.Source, File: s.File, WorkDir: s.WorkDir, By: s.By, Code: s.Code, Data: s.Data, Reuse: reuse, ReuseKey: l.spec.SweepReuseKey(s.Program), Features: l.spec.NewSweepFeatures()},
+			Plan:  l.plan, Policy: l.policy(),
+		})
+	}
+	err = submit(name)
+	if own := name + "-" + s.By; errors.Is(err, sweeps.ErrExists) && s.Name == "" && s.By != "" && sweeps.CheckName(own) == nil {
+		if other, e := c.findSweep(name); e == nil && other.By != "" && other.By != s.By {
+			name, err = own, submit(own)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	c.storeSourceText(s.ID, s.Text)
+	c.cfg.Log.Info("sweep submitted", "sweep", name, "id", s.ID, "trials", l.total)
+	return c.Sweep(string(s.ID))
+}
+
+// Cancel hands out no more trials of a sweep and stops the running ones.
+func (c *Coordinator) Cancel(ctx context.Context, nameOrID string) (*sweeps.SweepStatus, error) {
+	return c.applyToSweep(ctx, nameOrID, "cancelled", func(id sweeps.SweepID) dispatch.Event { return dispatch.Cancel{Sweep: id} })
+}
+
+// Pause stops dispatching a sweep's trials. Running trials keep running, unless now is set, which suspends them as well.
+func (c *Coordinator) Pause(ctx context.Context, nameOrID string, now bool) (*sweeps.SweepStatus, error) {
+	return c.applyToSweep(ctx, nameOrID, "paused", func(id sweeps.SweepID) dispatch.Event { return dispatch.Pause{Sweep: id, Now: now} })
+}
+
+// Resume ends a pause.
+func (c *Coordinator) Resume(ctx context.Context, nameOrID string) (*sweeps.SweepStatus, error) {
+	return c.applyToSweep(ctx, nameOrID, "resumed", func(id sweeps.SweepID) dispatch.Event { return dispatch.Resume{Sweep: id} })
+}
+
+// Stop ends single trials of a sweep. A trial that trains is finished with the metrics that it has reported, and a trial
+// that waits is cancelled. Stop returns how many trials it ends: trials that have ended stay as they are.
+func (c *Coordinator) Stop(ctx context.Context, nameOrID string, indices []int64) (*sweeps.SweepStatus, int64, error) {
+	sw, err := c.findSweep(nameOrID)
+	if err != nil {
+		return nil, 0, err
+	}
+	ends := int64(0)
+	for _, i := range indices {
+		_, t, err := c.resolveTrialKey(fmt.Sprintf("%s/%d", sw.ID, i))
+		if err == nil && t == nil {
+			return nil, 0, fmt.Errorf("%w: trial %d of sweep %q has not started; hint: to skip it, list its configuration under exclude in the sweep file, and run `swath edit %s FILE`", sweeps.ErrConflict, i, sw.Name, sw.Name)
+		}
+		if err != nil {
+			return nil, 0, err
+		}
+		if !t.State.Terminal() {
+			ends++
+		}
+	}
+	if err := c.applyEvent(ctx, dispatch.StopTrials{Sweep: sw.ID, Indices: indices}); err != nil {
+		return nil, 0, err
+	}
+	c.cfg.Log.Info("trials stopped", "sweep", sw.Name, "id", sw.ID, "trials", indices)
+	st, err := c.Sweep(string(sw.ID))
+	return st, ends, err
+}
+
+// applyToSweep applies an event to a sweep and returns the sweep's status afterwards.
+func (c *Coordinator) applyToSweep(ctx context.Context, nameOrID, what string, event func(sweeps.SweepID) dispatch.Event) (*sweeps.SweepStatus, error) {
+	sw, err := c.findSweep(nameOrID)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.applyEvent(ctx, event(sw.ID)); err != nil {
+		return nil, err
+	}
+	if err := c.wakeDormantSweep(ctx, sw); err != nil {
+		return nil, err
+	}
+	c.cfg.Log.Info("sweep "+what, "sweep", sw.Name, "id", sw.ID)
+	return c.Sweep(string(sw.ID))
+}
+
+// applyWithCurrentRecord applies an event that has the sweep's record, and returns the record that it used. If the sweep has ended since
+// its record was read, revise reads the record again.
+func (c *Coordinator) applyWithCurrentRecord(ctx context.Context, sw *sweeps.Sweep, event func(*sweeps.Sweep) dispatch.Event) (*sweeps.Sweep, error) {
+	err := c.applyEvent(ctx, event(sw))
+	if err == nil || sw.State.Terminal() {
+		return sw, err
+	}
+	if now, gone := c.findSweep(string(sw.ID)); gone == nil && now.State.Terminal() {
+		return now, c.applyEvent(ctx, event(now))
+	}
+	return sw, err
+}
+
+// wakeDormantSweep ends the dormancy of a sweep, once a user's request for the sweep has been applied. awake remembers the sweep,
+// so that it stays awake when the state is loaded again.
+func (c *Coordinator) wakeDormantSweep(ctx context.Context, sw *sweeps.Sweep) error {
+	if !c.Dormant(sw) {
+		return nil
+	}
+	c.wokenSweeps.Store(sw.ID, true)
+	return c.applyEvent(ctx, dispatch.Wake{Sweep: sw.ID})
+}
+
+// Dormant reports whether the coordinator dispatches nothing of the sweep: see Config.Dormant.
+func (c *Coordinator) Dormant(sw *sweeps.Sweep) bool {
+	_, awake := c.wokenSweeps.Load(sw.ID)
+	return !awake && c.cfg.Dormant != nil && c.cfg.Dormant(sw)
+}
+
+// Rerun makes trials of a sweep pending again and returns how many.
+func (c *Coordinator) Rerun(ctx context.Context, nameOrID string, which sweeps.Rerun) (*sweeps.SweepStatus, int64, error) {
+	sw, err := c.findSweep(nameOrID)
+	if err != nil {
+		return nil, 0, err
+	}
+	l, err := c.specs.get(sw)
+	if err != nil {
+		return nil, 0, err
+	}
+	if l.spec.Trainer == spec.Imported {
+		return nil, 0, fmt.Errorf("%w: sweep %q was imported, so its trials cannot be rerun", sweeps.ErrConflict, sw.Name)
+	}
+	// One rerun at a time: between the read of the rows and their hand-over to the dispatcher no other call may rerun
+	// the same trials, which could then end again.
+	c.rerunMu.Lock()
+	defer c.rerunMu.Unlock()
+	return c.rerunLocked(ctx, sw, l, which, false)
+}
+
+// rerunLocked is Rerun for a caller that holds c.reruns. For keepsTime, see [dispatch.Rerun].
+func (c *Coordinator) rerunLocked(ctx context.Context, sw *sweeps.Sweep, l *parsedSpec, which sweeps.Rerun, keepsTime bool) (*sweeps.SweepStatus, int64, error) {
+	chosen := make(map[int64]bool, len(which.Indices))
+	for _, i := range which.Indices {
+		chosen[i] = true
+	}
+	event, policy := dispatch.Rerun{Unbegun: which.Unbegun, Fresh: which.Fresh, KeepsTime: keepsTime}, l.policy()
+	var replaced map[int64]bool
+	if which.Failed && l.spec.Replaces() {
+		trials, err := c.readAllTrials(sw.ID)
+		if err != nil {
+			return nil, 0, err
+		}
+		replaced = spec.Replaced(trials)
+	}
+	err := c.store.Trials(sw.ID, 0, func(t *sweeps.Trial) bool {
+		switch {
+		case t.State == sweeps.TrialFailed && which.Failed && !replaced[t.Index],
+			chosen[t.Index] && t.State.Terminal() && (which.Finished || t.State != sweeps.TrialFinished):
+			event.Trials = append(event.Trials, t)
+		case which.Unbegun && policy.Chained && t.State.Terminal() && !t.Continued:
+			event.Ended = append(event.Ended, t)
+		}
+		return true
+	})
+	if err != nil {
+		return nil, 0, fmt.Errorf("find the trials to rerun of sweep %q: %w", sw.Name, err)
+	}
+	if err := c.preserveFilesBeforeRerun(ctx, sw, event.Trials); err != nil {
+		return nil, 0, err
+	}
+	event.Submit = dispatch.Submit{Plan: l.plan, Policy: policy}
+	if sw, err = c.applyWithCurrentRecord(ctx, sw, func(sw *sweeps.Sweep) dispatch.Event { event.Submit.Sweep = sw; return event }); err != nil {
+		return nil, 0, err
+	}
+	if err := c.wakeDormantSweep(ctx, sw); err != nil {
+		return nil, 0, err
+	}
+	c.cfg.Log.Info("trials rerun", "sweep", sw.Name, "id", sw.ID, "trials", len(event.Trials))
+	st, err := c.Sweep(string(sw.ID))
+	return st, int64(len(event.Trials)), err
+}
+
+// Admit sets whether a worker, named by its id or its name, may be given trials.
+func (c *Coordinator) Admit(ctx context.Context, worker string, admit bool) (sweeps.WorkerStatus, error) {
+	w, err := c.findWorker(ctx, worker)
+	if err != nil {
+		return w, err
+	}
+	if err := c.applyEvent(ctx, dispatch.Admit{Worker: w.ID, Admit: admit}); err != nil {
+		return w, err
+	}
+	c.cfg.Log.Info("worker admitted or cordoned", "worker", w.Name, "id", w.ID, "admitted", admit)
+	now, err := c.findWorker(ctx, string(w.ID))
+	if admit && isNotFound(err) {
+		w.NoTrials = "" // the worker was listed only because it was cordoned
+		return w, nil
+	}
+	return now, err
+}
+
+// findWorker finds a worker by its id or its name.
+func (c *Coordinator) findWorker(ctx context.Context, nameOrID string) (sweeps.WorkerStatus, error) {
+	list, err := c.Workers(ctx)
+	if err != nil {
+		return sweeps.WorkerStatus{}, err
+	}
+	var hits []sweeps.WorkerStatus
+	for _, w := range list {
+		if string(w.ID) == nameOrID {
+			return w, nil
+		}
+		if w.Name == nameOrID {
+			hits = append(hits, w)
+		}
+	}
+	switch len(hits) {
+	case 1:
+		return hits[0], nil
+	case 0:
+		return sweeps.WorkerStatus{}, fmt.Errorf("%w: no worker %q is connected; hint: `swath workers` lists them", sweeps.ErrNotFound, nameOrID)
+	default:
+		return sweeps.WorkerStatus{}, fmt.Errorf("%w: %d workers are named %q; hint: specify one by its ID, which `swath workers` shows", sweeps.ErrInvalid, len(hits), nameOrID)
+	}
+}
