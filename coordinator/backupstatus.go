@@ -10,7 +10,7 @@ import (
 	"swath/sweeps"
 )
 
-// backupTracker says how the regular backups go.
+// backupTracker records the results of the regular backups.
 type backupTracker struct {
 	mu     sync.Mutex
 	status backupStatus

@@ -35,10 +35,10 @@ func (c *Coordinator) checkDisk(state *dispatch.State, now time.Time) {
 // diskHealth records the disk problems that keep the coordinator from working.
 type diskHealth struct {
 	mu         sync.Mutex
-	haltReason string    // why the dispatcher is halted; empty if it is not
-	idle       bool      // no worker holds a trial
-	lastError  error     // the last failure to write
-	failedAt   time.Time // when failed occurred
+	haltReason string // why the dispatcher is halted; empty if it is not
+	idle       bool   // no worker holds a trial
+	lastError  error  // the last failure to write
+	failedAt   time.Time
 	loggedAt   time.Time // when a failure was last logged
 }
 

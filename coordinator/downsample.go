@@ -7,11 +7,11 @@ import (
 )
 
 // Downsample leaves out points of curves that nobody would see in a figure. The points of a metric must lie together. A
-// metric of no more than most points stays whole. For other metrics the steps are divided into equal parts. Each part
-// keeps its first, last, least and greatest point, so peaks stay as high as they were. Between half of most and most
+// metric of no more than maxPoints points stays whole. For other metrics the steps are divided into equal parts. Each part
+// keeps its first, last, least and greatest point, so peaks stay as high as they were. Between maxPoints/2 and maxPoints
 // points are left. If steps go back, the parts have equally many points instead.
 //
-// Thin reads the points twice, and holds only the points that are left: a curve may be longer than the memory.
+// It reads the points twice, and holds only the points that are left: a curve may be longer than the memory.
 func Downsample(points iter.Seq[sweeps.Point], maxPoints int) []sweeps.Point {
 	curves := map[string]*curveExtent{}
 	for p := range points {

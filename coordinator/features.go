@@ -12,6 +12,8 @@ import (
 const pinnedTrials = 1000
 
 // pinAllFeatures applies [spec.Pin] to the stored sweeps, including those that have ended, because they may be resumed.
+//
+// Compatibility: needed for releases up to 1d76eb96.
 func (c *Coordinator) pinAllFeatures(list []*sweeps.Sweep) error {
 	var changes dispatch.Changes
 	for _, sw := range list {

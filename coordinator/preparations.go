@@ -28,7 +28,7 @@ func (s *Session) Preparing(ref sweeps.AttemptRef, what string) {
 	s.c.preparations.set(ref, what, func() bool { return s.c.fence.Passes(s.worker, ref) })
 }
 
-// set records what an attempt waits for. It calls isCurrent under the lock, so that update cannot miss an attempt that has just ended.
+// set records what an attempt waits for. It calls isCurrent under the lock, so that onCommit cannot miss an attempt that has just ended.
 func (p *preparations) set(ref sweeps.AttemptRef, what string, isCurrent func() bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -46,6 +46,8 @@ func (c *Coordinator) isUnsafeToReuse(sources sourceSweeps, file *spec.Spec, t *
 
 // hasOlderRules reports whether a source read its output or edited its configs by a rule that is corrected for the file. The source's own
 // warnings do not tell, because they are only about its winner.
+//
+// Compatibility: needed for releases up to ba2a8d1e.
 func hasOlderRules(source, file *spec.Spec) bool {
 	hasOldReading := file.ReadsFinalValues() && !source.ReadsFinalValues()
 	hasWrongConfig := file.Config == sweeps.ConfigNamedOnly && source.Config == sweeps.ConfigDefault

@@ -51,7 +51,7 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 }
 
 // resumeSettling starts the next round of a sweep that has ended, if it needs one. The dispatcher asks for the rounds of any other
-// sweep. The caller holds c.reruns.
+// sweep. The caller holds c.rerunMu.
 func (c *Coordinator) resumeSettling(ctx context.Context, id sweeps.SweepID) error {
 	sw, err := c.findSweep(string(id))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"swath/sweeps/spec"
 )
 
-// Submit records a sweep and begins to hand out its trials. A file that does not parse gives ErrInvalid, a name that is taken
+// Submit records a sweep and begins to assign its trials. A file that does not parse gives ErrInvalid, a name that is taken
 // ErrExists. But if the file's name is that of another user's sweep, the name of the submitter is added to it.
 func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.SweepStatus, error) {
 	if s.ID == "" {
@@ -72,7 +72,7 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 	return c.Sweep(string(s.ID))
 }
 
-// Cancel hands out no more trials of a sweep and stops the running ones.
+// Cancel assigns no more trials of a sweep and stops the running ones.
 func (c *Coordinator) Cancel(ctx context.Context, nameOrID string) (*sweeps.SweepStatus, error) {
 	return c.applyToSweep(ctx, nameOrID, "cancelled", func(id sweeps.SweepID) dispatch.Event { return dispatch.Cancel{Sweep: id} })
 }
@@ -88,7 +88,7 @@ func (c *Coordinator) Resume(ctx context.Context, nameOrID string) (*sweeps.Swee
 }
 
 // Stop ends single trials of a sweep. A trial that trains is finished with the metrics that it has reported, and a trial
-// that waits is cancelled. Stop returns how many trials it ends: trials that have ended stay as they are.
+// that waits is cancelled. It returns how many trials it ends: trials that have ended stay as they are.
 func (c *Coordinator) Stop(ctx context.Context, nameOrID string, indices []int64) (*sweeps.SweepStatus, int64, error) {
 	sw, err := c.findSweep(nameOrID)
 	if err != nil {
@@ -144,7 +144,7 @@ func (c *Coordinator) applyWithCurrentRecord(ctx context.Context, sw *sweeps.Swe
 	return sw, err
 }
 
-// wakeDormantSweep ends the dormancy of a sweep, once a user's request for the sweep has been applied. awake remembers the sweep,
+// wakeDormantSweep ends the dormancy of a sweep, once a user's request for the sweep has been applied. wokenSweeps remembers the sweep,
 // so that it stays awake when the state is loaded again.
 func (c *Coordinator) wakeDormantSweep(ctx context.Context, sw *sweeps.Sweep) error {
 	if !c.Dormant(sw) {
@@ -180,7 +180,7 @@ func (c *Coordinator) Rerun(ctx context.Context, nameOrID string, which sweeps.R
 	return c.rerunLocked(ctx, sw, l, which, false)
 }
 
-// rerunLocked is Rerun for a caller that holds c.reruns. For keepsTime, see [dispatch.Rerun].
+// rerunLocked is Rerun for a caller that holds c.rerunMu. For keepsTime, see [dispatch.Rerun].
 func (c *Coordinator) rerunLocked(ctx context.Context, sw *sweeps.Sweep, l *parsedSpec, which sweeps.Rerun, keepsTime bool) (*sweeps.SweepStatus, int64, error) {
 	chosen := make(map[int64]bool, len(which.Indices))
 	for _, i := range which.Indices {

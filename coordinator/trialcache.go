@@ -66,7 +66,7 @@ func (r *cachedTrials) put(t *sweeps.Trial) {
 	}
 }
 
-// onCommit takes account of committed changes.
+// onCommit applies committed changes.
 func (m *trialCache) onCommit(changes dispatch.Changes) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -98,7 +98,7 @@ func (m *trialCache) onCommit(changes dispatch.Changes) {
 	}
 }
 
-// clear empties the cache: after a failed commit the store may have changes that update never saw.
+// clear empties the cache: after a failed commit the store may have changes that onCommit never saw.
 func (m *trialCache) clear() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

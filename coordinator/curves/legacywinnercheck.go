@@ -12,6 +12,8 @@ import (
 const maxFinalValues = 3
 
 // oldReadingWarnings warns if the winner of a sweep that a released version started owes its place to a final value.
+//
+// Compatibility: needed for releases up to 59b84696.
 func (w *winnerCheck) oldReadingWarnings() (sweeps.Warnings, error) {
 	objective := w.file.Objective.Name
 	if !w.file.Counting(objective).Best() {

@@ -11,9 +11,9 @@ import (
 // Marks are stored as points among an attempt's unlisted metrics, under names that no script can print. Released homes have these names,
 // and only this file knows them.
 const (
-	parsedMark  = sweeps.EveryMetric              // the step is marks.selectedStep, and the value is 1 for marks.isThinned
+	parsedMark  = sweeps.EveryMetric              // the step is outputMarks.selectedStep, and the value is 1 for outputMarks.isThinned
 	lineMark    = sweeps.EveryMetric + "line"     // the step is the place, and the value is the result
-	surplusMark = sweeps.EveryMetric + "surplus"  // the value is marks.surplus
+	surplusMark = sweeps.EveryMetric + "surplus"  // the value is outputMarks.surplus
 	droppedMark = sweeps.EveryMetric + "dropped " // followed by the name of a metric
 )
 

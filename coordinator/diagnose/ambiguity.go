@@ -82,6 +82,7 @@ const MaxComparedOutputs = 20
 // firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
 // texts keeps the outputs by index, so that a caller with several metrics reads each only once.
 func (c *Checks) firstOutputs(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.Objective, selectsStep bool, texts map[int64]objective.Trial) (trials []objective.Trial, err error) {
+	// Compatibility: needed for releases up to 59b84696.
 	isLegacy := !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
 	for index, err := range c.sampleFinished(sw) {
 		if err != nil {
@@ -214,7 +215,7 @@ func (c *Checks) outputOf(t *sweeps.Trial, file *spec.Spec) (objective.Trial, er
 func (c *Checks) trainingAttempts(t *sweeps.Trial, file *spec.Spec) ([]sweeps.AttemptRef, error) {
 	latest := t.Latest()
 	mayHaveParent := t.Reused() || t.Lineage != nil || t.Origin.Kind != "" || file.Continue != ""
-	if t.Attempt == 1 && !mayHaveParent { // the usual case, for which Training would read the records again
+	if t.Attempt == 1 && !mayHaveParent { // the usual case, for which TrainingAttempts would read the records again
 		return []sweeps.AttemptRef{latest}, nil
 	}
 	attempts, err := c.Training(latest)

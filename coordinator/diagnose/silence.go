@@ -13,7 +13,7 @@ import (
 // reported something, and the status names trials that have been silent for unusually long.
 
 const (
-	// minSilence and unusual decide when the status names a trial: it has been silent for minSilence, and unusual times as
+	// minSilence and silenceFactor decide when the status names a trial: it has been silent for minSilence, and silenceFactor times as
 	// long as it took for a point so far.
 	minSilence    = 5 * time.Minute
 	silenceFactor = 10

@@ -6,7 +6,7 @@ import (
 	"swath/sweeps"
 )
 
-// In a chained sweep trials continue from each other. The cursor hands out only the first trial of
+// In a chained sweep trials continue from each other. The cursor assigns only the first trial of
 // each chain. Every other trial gets its record when the trial before it ends: in the same commit,
 // as pending, with the last checkpoint of the trial before it. So trials that wait for another one
 // need no memory, whatever the size of the grid, and the checkpoint has an owner at every moment.
@@ -69,7 +69,7 @@ func (sw *sweep) countDispatched() {
 	}
 }
 
-// reachedRunCap reports whether the sweep has handed out all the trials that it may.
+// reachedRunCap reports whether the sweep has assigned all the trials that it may.
 func (sw *sweep) reachedRunCap() bool {
 	return sw.policy.RunCap > 0 && sw.Dispatched >= sw.policy.RunCap
 }

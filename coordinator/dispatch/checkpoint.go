@@ -56,7 +56,7 @@ type LateCheckpoint struct {
 	Trial      *sweeps.Trial
 	Policy     Policy
 	Checkpoint sweeps.Checkpoint // without Saved
-	Barred     bool              // as in Checkpointed
+	Barred     bool              // as in CheckpointSaved
 }
 
 func (LateCheckpoint) event() {}

@@ -14,7 +14,7 @@ type workerHealth struct {
 	suspects            []*worker                  // workers whose streak is long enough to blame them
 	successCount        int64                      // trials that finished
 	sporadicFailures    int64                      // failures on workers that finished another trial afterwards
-	lastSuccessAssigned time.Time                  // the latest time at which a trial was handed out that finished
+	lastSuccessAssigned time.Time                  // the latest time at which a trial was assigned that finished
 
 	successfulWorkers map[sweeps.WorkerID]bool // the workers on which a trial finished
 	ownErrors         map[string]bool          // errors on those workers, which are therefore the trials' own; at most maxStreakTrials
@@ -23,14 +23,14 @@ type workerHealth struct {
 // failureStreak is a worker's failures in a row, of different trials of one sweep.
 type failureStreak struct {
 	startedAt        time.Time
-	successesAtStart int64 // passed of the record when the streak began
+	successesAtStart int64 // workerHealth.successCount when the streak began
 	length           int64
 	// mayBeTrialFault says that the trials' parameters may explain some of the failures as well. In a
 	// grid, trials that take too long or too much memory follow each other.
 	mayBeTrialFault bool
 	trials          []*sweeps.Trial // the last of them, at most maxStreakTrials
 	lastError       string          // how the last one failed
-	// suspect says that the worker is among the record's suspects.
+	// suspect says that the worker is among workerHealth.suspects.
 	suspect bool
 }
 
@@ -78,7 +78,7 @@ func (r *workerHealth) clearStreak(w *worker) {
 // improbable as n failures are if one trial in six fails, about 1 in 10,000.
 //
 // If a trial's parameters may explain some of the failures, another condition applies: a trial
-// finished that was handed out after the streak began, and so comes later in a grid.
+// finished that was assigned after the streak began, and so comes later in a grid.
 func (r *workerHealth) isWorkerAtFault(st *failureStreak, n int64) bool {
 	return r.successCount > st.successesAtStart && st.length >= n+2*n*r.sporadicFailures/r.successCount && (!st.mayBeTrialFault || r.lastSuccessAssigned.After(st.startedAt))
 }

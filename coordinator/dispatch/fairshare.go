@@ -10,8 +10,8 @@ import (
 	"swath/sweeps"
 )
 
-// While several users have trials to hand out, the next free slot goes to the user who has the fewest. A worker
-// starts the trials that it queues without asking, so it queues none meanwhile, unless all trials take only moments.
+// While several users have trials to assign, the next free slot goes to the user who has the fewest. A worker
+// starts the trials that it queues without asking, so it queues none meanwhile, unless all trials are very short.
 // Priorities order the sweeps of one user only, unless [Config.SharedPriorities] is set.
 //
 // Small trials of others would take every piece of a worker that becomes free, and a large trial would wait forever. So a worker is
@@ -20,7 +20,7 @@ import (
 
 // Trials that take no GPU (gpus: 0) keep none from anybody. So they do not count for the next trial that may take one.
 
-// `people` maps each user, by the name in the sweeps' By field, to the slots they occupy. Sweeps without a name count
+// userShares maps each user, by the name in the sweeps' By field, to the slots they occupy. Sweeps without a name count
 // as one user's.
 type userShares map[string]userShare
 
@@ -69,8 +69,8 @@ func (s *State) isServedBefore(a, b *sweep) bool {
 	) < 0
 }
 
-// hasCompetingUsers reports whether several users have trials that could still be handed out, and it matters whose trial gets the next slot.
-// It does not if all trials take only moments: then the workers' queues save more time than anybody waits. Sweeps that do not say
+// hasCompetingUsers reports whether several users have trials that could still be assigned, and it matters whose trial gets the next slot.
+// It does not if all trials are very short: then the workers' queues save more time than anybody waits. Sweeps that do not say
 // whose they are may belong to the one user who is known, for example if that user also uses the dashboard.
 func (s *State) hasCompetingUsers() bool {
 	var first *sweep
@@ -96,7 +96,7 @@ func (s *State) hasCompetingUsers() bool {
 	return false
 }
 
-// recordTrialDuration notes whether the sweep's trials take only moments, as long as they keep ending.
+// recordTrialDuration records whether the sweep's trials are very short. The mark expires unless further trials finish.
 func (s *State) recordTrialDuration(now time.Time, sw *sweep, t *sweeps.Trial) {
 	if t.State == sweeps.TrialFinished {
 		sw.shortTrialsUntil = time.Time{}
@@ -118,7 +118,7 @@ func (sw *sweep) hasUnassignedTrials() bool {
 // scheduling, and otherwise all sweeps.
 type priorityGroup struct {
 	user       string
-	slots      int             // occupied by the user; see least
+	slots      int             // occupied by the user; see minSlotsHeld
 	lastServed uint64          // as in State.lastServed
 	levels     []priorityLevel // not served yet, highest priority first
 	candidates []*sweep        // the sweeps of the first level that may still fit on a worker; nil until the level is served
@@ -184,7 +184,7 @@ func (s *State) fillFreeSlots(now time.Time, groups []*priorityGroup) {
 	}
 }
 
-// minSlotsHeld returns a lower bound of the user's share of what the group's next trial needs (see has). The next trial is not known
+// minSlotsHeld returns a lower bound of the user's share of what the group's next trial needs (see slotsHeldByOwner). The next trial is not known
 // until it is placed.
 func (s *State) minSlotsHeld(g *priorityGroup) int {
 	least := math.MaxInt
@@ -236,8 +236,8 @@ func (s *State) isUserOverdue(sw *sweep) bool {
 	return s.isOverdue(sw, s.lastServed[sw.By], len(s.userShares))
 }
 
-// isOverdue reports whether a trial of the sweep comes before all that have few slots each: so many others, who have each begun as many
-// trials on average as it takes slots.
+// isOverdue reports whether a sweep's large trial has waited long enough to go before small ones. That is the case when, since the
+// sweep was last served, its competitors have on average started as many trials as the large one needs slots.
 func (s *State) isOverdue(sw *sweep, served uint64, others int) bool {
 	return s.assignedTotal-served >= uint64(sw.nextSlotCost()*others)
 }
@@ -253,7 +253,7 @@ func (s *State) recallForFairShare(now time.Time) {
 	}
 }
 
-// describeOutrankedSweeps says from whom a worker is kept that is reserved for the sweep.
+// describeOutrankedSweeps names those who cannot use a worker that is reserved for the sweep.
 func (s *State) describeOutrankedSweeps(sw *sweep) string {
 	switch {
 	case s.isFairShareActive() && s.isUserOverdue(sw):

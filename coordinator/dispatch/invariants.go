@@ -147,7 +147,7 @@ func (w *worker) needsNoLease(s *State) bool {
 	return true
 }
 
-// wasAssignedBeforeEdit reports whether a running trial was handed out before its sweep's file was edited. The file may have asked for
+// wasAssignedBeforeEdit reports whether a running trial was assigned before its sweep's file was edited. The file may have asked for
 // other devices then.
 func (s *State) wasAssignedBeforeEdit(key sweeps.TrialKey) bool {
 	sw := s.sweeps[key.Sweep]

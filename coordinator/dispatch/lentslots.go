@@ -53,7 +53,7 @@ func (s *State) clearPreparing(w *worker, t *sweeps.Trial) {
 }
 
 // swapWithUnstartedTrial notes that a trial began that seemed to wait for a slot. So another trial has lost its slot: it waits for its program or data, which
-// the worker need not have said. That trial may begin on another worker. If swap takes the wrong one, its start corrects that.
+// the worker need not have said. That trial may begin on another worker. If this takes the wrong one, its start corrects that.
 func (s *State) swapWithUnstartedTrial(w *worker, began *sweeps.Trial) {
 	if !w.isQueued(began) {
 		return

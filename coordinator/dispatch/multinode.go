@@ -106,7 +106,7 @@ func (s *State) endAttemptOnWorker(now, ended time.Time, sw *sweep, w *worker, t
 	s.recordMetricSource(sw, t, out, metrics)
 	s.recordWarnings(sw, t, out)
 	s.dropUnusableCheckpoint(sw, t, out)
-	out.Device, out.Source, out.Resumption = false, nil, nil // as in end
+	out.Device, out.Source, out.Resumption = false, nil, nil // as in endAttempt
 	t.Machines = slices.Clone(t.Machines)
 	t.Machines[rank].Ended, t.Machines[rank].Outcome = ended, out
 	if rank == 0 {
@@ -157,7 +157,7 @@ func (s *State) exitGracePeriod(t *sweeps.Trial) time.Duration {
 	return s.cfg.Linger
 }
 
-// reconcileMultiNodeAttempt reconciles a worker that presented itself with an attempt that it has with others. held says whether it holds the
+// reconcileMultiNodeAttempt reconciles a worker that connected with an attempt that it has with others. held says whether it holds the
 // attempt. An attempt that never arrived is not sent again, because the other machines may have given up waiting.
 func (s *State) reconcileMultiNodeAttempt(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, held bool) {
 	first := t.Worker == w.ID

@@ -56,7 +56,7 @@ func (p *throughput) advanceSpan(now time.Time, span time.Duration) {
 // recentCount is how many trials finished within about one span.
 func (p *throughput) recentCount() int { return max(p.currentCount, p.previousCount) }
 
-// maxQueued is how many trials the worker queues at most, and depth how many at its present throughput.
+// maxQueued is how many trials the worker queues at most, and queueDepth how many at its present throughput.
 func (w *worker) maxQueued() int { return max(w.Prefetch, w.Burst) }
 
 func (w *worker) queueDepth() int { return max(w.Prefetch, min(w.Burst, w.throughput.recentCount())) }

@@ -8,8 +8,8 @@ import (
 )
 
 // A sweep that searches has no list of trials: each next trial is proposed from the results so far.
-// The dispatcher asks for a proposal (Propose), and hands out no new trial of the sweep until the
-// answer (Proposed) is there. Proposals are only in memory: after a crash they are made again.
+// The dispatcher asks for a proposal (Propose), and assigns no new trial of the sweep until the
+// answer (TrialProposed) is there. Proposals are only in memory: after a crash they are made again.
 
 // proposal is the question of a sweep, and then its answer.
 type proposal struct {

@@ -200,7 +200,7 @@ func (s *State) quotaBlockReason(sw *sweep) string {
 	return ""
 }
 
-// quotaViolation says which limit a trial of the sweep would break now; empty if none. passes reports whether the user is
+// quotaViolation says which limit a trial of the sweep would break now; empty if none. isTemporary reports whether the user is
 // below the limit again when enough trials have ended.
 func (s *State) quotaViolation(sw *sweep) (why string, isTemporary bool) {
 	quota, who := s.cfg.QuotaOf(sw.By), userDisplayName(sw.By)

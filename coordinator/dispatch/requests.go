@@ -152,7 +152,7 @@ func (s *State) findNextTrial(now time.Time, sw *sweep) bool {
 		t := sw.waiting.firstDue(now)
 		if t == nil && len(sw.waiting.setAsideQueue) < maxSetAside {
 			s.advanceCursor(now, sw)
-			t = sw.waiting.firstDue(now) // as in ready
+			t = sw.waiting.firstDue(now) // as in hasReadyTrial
 		}
 		isHead := t == nil
 		if isHead {

@@ -78,12 +78,16 @@ func (s *State) clearRestoreFailures(sw *sweep, t *sweeps.Trial) {
 }
 
 // needsNewRestoreFeatures reports whether the trial resumes from a checkpoint that released workers may be unable to restore.
+//
+// Compatibility: needed for releases up to 1d76eb96.
 func needsNewRestoreFeatures(t *sweeps.Trial) bool {
 	i := t.ResumePoint()
 	return i >= 0 && (t.Checkpoints[i].Links || t.Checkpoints[i].Shared)
 }
 
 // explainOldWorkers says why some connected workers cannot restore a checkpoint; empty if all can.
+//
+// Compatibility: needed for releases up to 1d76eb96.
 func (s *State) explainOldWorkers(c sweeps.Checkpoint) string {
 	switch {
 	case !slices.ContainsFunc(s.sortedWorkers, func(w *worker) bool { return w.connected && !w.Restores(c, s.cfg.ReadsShared) }):

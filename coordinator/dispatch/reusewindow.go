@@ -8,7 +8,7 @@ import (
 
 // A sweep that reuses results has a window of trials ahead of its cursor. The dispatcher knows no
 // store, so it computes the next trials and asks whether equal ones have finished in other sweeps
-// (Lookup). The answer (Found) comes before the first of them is handed out.
+// (Lookup). The answer (LookupResult) comes before the first of them is assigned.
 
 // reuseWindow has the trials that were looked up, from the cursor on.
 type reuseWindow struct {

@@ -16,11 +16,11 @@ type runClock struct {
 	countedUntil   time.Time      // up to when the sweep's Ran is computed
 }
 
-// runTimeSaveInterval is how often the time that a sweep has run is written down while nothing else happens to it. A coordinator
+// runTimeSaveInterval is how often the time that a sweep has run is stored while nothing else happens to it. A coordinator
 // that is killed loses no more than that.
 const runTimeSaveInterval = 10 * time.Second
 
-// updateRunTime adds the time since the last tally to the sweep's Ran, if a trial of it had a slot.
+// updateRunTime adds the time since the last call to the sweep's Ran, if a trial of it had a slot.
 func (sw *sweep) updateRunTime(now time.Time) {
 	if len(sw.trialsWithSlot) > 0 && !sw.policy.Dormant {
 		sw.Ran += max(0, now.Sub(sw.countedUntil))
@@ -44,14 +44,14 @@ func (s *State) setHasSlot(sw *sweep, t *sweeps.Trial, slot bool) {
 	sw.trialsWithSlot[t.Index] = true
 }
 
-// setHasSlotOn is occupies, as seen from one worker of the trial: of several machines the first counts.
+// setHasSlotOn is setHasSlot, as seen from one worker of the trial: of several machines the first counts.
 func (s *State) setHasSlotOn(w *worker, sw *sweep, t *sweeps.Trial, slot bool) {
 	if w.ID == t.Worker {
 		s.setHasSlot(sw, t, slot)
 	}
 }
 
-// saveRunTimeIfDue marks the sweep as changed if its time was not written down for a while.
+// saveRunTimeIfDue marks the sweep as changed if its time was not stored for a while.
 func (s *State) saveRunTimeIfDue(now time.Time, sw *sweep) {
 	if sw.policy.TimeLimit > 0 && !sw.policy.Dormant && len(sw.trialsWithSlot) > 0 && now.Sub(sw.countedUntil) >= runTimeSaveInterval {
 		sw.updateRunTime(now)

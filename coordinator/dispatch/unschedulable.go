@@ -7,7 +7,7 @@ import (
 	"swath/sweeps"
 )
 
-// onHalt stops or resumes handing out trials, on all workers. Running trials continue, and their reports are
+// onHalt stops or resumes assigning trials, on all workers. Running trials continue, and their reports are
 // recorded: the disk's reserve is for them.
 func (s *State) onHalt(now time.Time, e Halt) {
 	s.haltReason = e.Reason
@@ -19,7 +19,7 @@ func (s *State) onHalt(now time.Time, e Halt) {
 	}
 }
 
-// Halted says why no trials are handed out; empty if they are.
+// Halted says why no trials are assigned; empty if they are.
 func (s *State) Halted() string { return s.haltReason }
 
 // Idle reports whether no worker holds a trial.

@@ -30,7 +30,7 @@ type request struct {
 	fits        map[*worker]workerFit
 
 	suitableWorkers   workerHeap // workers that could run it once idle; fewest running trials first
-	freeWorkers       workerHeap // workers that may be given a trial now; see crowding
+	freeWorkers       workerHeap // workers that may be given a trial now; see placementCost
 	nearlyFreeWorkers workerHeap // full workers that cannot queue it, but have room when one trial ends; fewest running trials first
 	fragmentedWorkers workerHeap // workers without room, where smaller trials run: the end of one of them leaves too little; same order
 	queueableWorkers  workerHeap // full workers that may queue it; fewest queued trials before it first
@@ -120,7 +120,7 @@ type heapEntry struct {
 	load int
 }
 
-// setMembership adds the worker, updates its load, or removes it if in is false.
+// setMembership adds the worker, updates its load, or removes it if isMember is false.
 func (s *workerHeap) setMembership(w *worker, isMember bool, load int) {
 	i, wasMember := s.positions[w]
 	switch {
@@ -134,7 +134,7 @@ func (s *workerHeap) setMembership(w *worker, isMember bool, load int) {
 	}
 }
 
-// firstMatch returns the first worker for which does is true; nil if there is none. It calls does for all
+// firstMatch returns the first worker that matches; nil if there is none. It calls match for all
 // workers before that one.
 func (s *workerHeap) firstMatch(match func(*worker) bool) *worker {
 	found := -1
@@ -156,7 +156,7 @@ func (s *workerHeap) firstMatch(match func(*worker) bool) *worker {
 	return s.list[found].w
 }
 
-// appendMatches adds workers for which does is true until the list has n, or there are no more. An attempt could run on all of them.
+// appendMatches adds matching workers until the list has n, or there are no more. An attempt could run on all of them.
 func (s *workerHeap) appendMatches(list []*worker, n int, match func(*worker) bool) []*worker {
 	for len(list) < n {
 		w := s.firstMatch(func(w *worker) bool { return w.isDistinctFrom(list) && match(w) })

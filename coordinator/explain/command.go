@@ -111,6 +111,7 @@ func runsBuiltIn(r *sweeps.Provenance) bool { return len(r.Command) == 3 && r.Co
 
 // workerEnv returns the variables that an attempt had on its worker. An older worker reports only where it found the program.
 func workerEnv(r *sweeps.Provenance) []string {
+	// Compatibility: needed for releases up to ea8ae682.
 	if len(r.Env) == 0 && path.IsAbs(r.Program) {
 		return []string{"PATH=" + path.Dir(r.Program) + ":${envvar:PATH}"}
 	}

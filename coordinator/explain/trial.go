@@ -13,7 +13,7 @@ import (
 	"swath/sweeps/spec"
 )
 
-// describeWorker an attempt ran. Imported ones have no worker.
+// describeWorker says where an attempt ran. Imported ones have no worker.
 func describeWorker(worker string) string {
 	if worker == "" {
 		return " elsewhere"

@@ -128,7 +128,7 @@ func (fs *Files) WantsLate(worker sweeps.WorkerID, ref sweeps.AttemptRef) (wante
 
 // LateCommitted takes over a checkpoint that was unsent, now that its trial's record refers to it.
 func (fs *Files) LateCommitted(worker sweeps.WorkerID, ref sweeps.AttemptRef, ckpt sweeps.Checkpoint, trialEnded, mayBeBest bool) error {
-	if trialEnded { // the commit had no record of the trial, from which the account would learn of the checkpoint
+	if trialEnded { // the commit had no record of the trial, from which the index would learn of the checkpoint
 		_, t, err := ReadRecords(fs.store, ref.TrialKey)
 		if err != nil {
 			return err
