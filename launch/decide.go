@@ -103,7 +103,7 @@ func (p Policy) obsolete(j Observed, needed bool) Cause {
 	case j.State == Exited:
 		return WorkerExited
 	case j.State == Running:
-		if j.Absent >= connectLimit || j.Met && j.Absent >= reconnectLimit {
+		if j.Absent >= connectLimit || (j.Met && j.Absent >= reconnectLimit) {
 			return WorkerLost
 		}
 	case !needed:

@@ -188,7 +188,8 @@ func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
 		add(worker, "env", object{"name": assignedVariable, "value": "1"}) // a privileged container sees all GPUs of its node
 	}
 	// The default of 30 seconds applies to evictions, drains and the deadline. The template may allow more time than the sweep needs.
-	if given, has := pod["terminationGracePeriodSeconds"].(float64); pod["terminationGracePeriodSeconds"] == nil || has && n.Grace > 0 {
+	given, has := pod["terminationGracePeriodSeconds"].(float64)
+	if pod["terminationGracePeriodSeconds"] == nil || (has && n.Grace > 0) {
 		pod["terminationGracePeriodSeconds"] = int64(max(given, n.stopTime(0).Seconds()))
 	}
 	// The deadline is the pod's, because a job's includes the time in the queue.

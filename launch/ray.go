@@ -138,8 +138,8 @@ func (r Ray) Jobs(ctx context.Context) (list []Job, err error) {
 	var nodes []map[string]float64
 	for _, j := range all {
 		job := Job{ID: j.ID, Template: j.Metadata[rayTemplateKey], State: Running}
-		if j.Metadata[rayHomeKey] != r.Name || j.Status != "PENDING" && j.Status != "RUNNING" ||
-			json.Unmarshal([]byte(j.Metadata[rayNeedKey]), &job.Need) != nil {
+		hasEnded := j.Status != "PENDING" && j.Status != "RUNNING"
+		if j.Metadata[rayHomeKey] != r.Name || hasEnded || json.Unmarshal([]byte(j.Metadata[rayNeedKey]), &job.Need) != nil {
 			continue
 		}
 		if j.Status == "PENDING" {

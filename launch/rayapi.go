@@ -33,7 +33,7 @@ func NewRayAPI(address string) (RayAPI, error) {
 		address = "http://127.0.0.1:8265"
 	}
 	u, err := url.Parse(address)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
 		return RayAPI{}, fmt.Errorf("%q is not the URL of a Ray dashboard\nhint: pass a URL such as http://HEAD-NODE:8265", address)
 	}
 	token, err := rayToken()

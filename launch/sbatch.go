@@ -35,9 +35,10 @@ func (s Slurm) argument(o sbatchOption) (value string) {
 		if o == clustersOption && (arg == "--cluster" || strings.HasPrefix(arg, "--cluster=")) { // sbatch accepts both
 			arg = o.long + strings.TrimPrefix(arg, "--cluster")
 		}
+		isName := arg == o.long || (arg == o.short && arg != "")
 		if v, is := strings.CutPrefix(arg, o.long+"="); is {
 			value = v
-		} else if (arg == o.long || arg == o.short && arg != "") && i+1 < len(s.Args) {
+		} else if isName && i+1 < len(s.Args) {
 			value = s.Args[i+1]
 		} else if v, is := strings.CutPrefix(arg, o.short); is && o.short != "" {
 			value = v

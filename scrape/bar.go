@@ -30,12 +30,13 @@ func barOn(line string) (kind bar, all string) {
 		done, all, counts = countAtEnd(line)
 	}
 	if counts {
-		if len(done) < len(all) || len(done) == len(all) && done < all { // Keras may end with 27/26
+		if len(done) < len(all) || (len(done) == len(all) && done < all) { // Keras may end with 27/26
 			return barPart, ""
 		}
 		return barNone, all
 	}
-	if strings.Contains(line, "%|") || strings.Contains(line, "━") || strings.Contains(line, "%]") && strings.HasPrefix(strings.TrimLeft(line, " [0123456789."), "%]") {
+	beginsWithPercent := strings.Contains(line, "%]") && strings.HasPrefix(strings.TrimLeft(line, " [0123456789."), "%]")
+	if strings.Contains(line, "%|") || strings.Contains(line, "━") || beginsWithPercent {
 		return barLive, ""
 	}
 	if before, _, is := strings.Cut(line, "it ["); is && hasDigit(before[max(0, len(before)-1):]) {
@@ -127,7 +128,7 @@ func BarOn(line string) (from, to int) {
 func Partial(line string) bool {
 	kind, _ := barOn(line)
 	done, all := progress(line)
-	return kind == barPart || kind != barNone && done != all
+	return kind == barPart || (kind != barNone && done != all)
 }
 
 // heldValues are the values of a bar that may be drawn again.
@@ -141,7 +142,7 @@ func isBlank(line []byte) bool { return len(bytes.Trim(line, " \b")) == 0 }
 // once.
 func (h *heldValues) settle(line *finding) (before, now []Value) {
 	values := line.values
-	if len(*h) == 0 && !line.Redrawn || line.Blank {
+	if (len(*h) == 0 && !line.Redrawn) || line.Blank {
 		return nil, values
 	}
 	before, *h = *h, nil
@@ -220,7 +221,8 @@ func messageAfterBar(line []byte) int {
 	}
 	// A custom format may have values after the bracket, following a space or a comma. But tqdm also pads a shorter bar with spaces.
 	rest := PlainText(line[at:])
-	if len(rest) == 0 || strings.IndexByte(" \t,;:|)", rest[0]) >= 0 && !logPrefix.Match(rest) {
+	continuesBar := len(rest) == 0 || (strings.IndexByte(" \t,;:|)", rest[0]) >= 0 && !logPrefix.Match(rest))
+	if continuesBar {
 		return 0
 	}
 	return at

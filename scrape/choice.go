@@ -98,7 +98,11 @@ func (s Source) Superseded() Rank {
 
 // Rank returns the rank of the source's values; 0 if no better values can replace them.
 func (s Source) Rank() Rank {
-	if s.Kind == Logged && s.Hidden != nil || s.Kind != Logged && (s.Values == 0 || s.Continued) {
+	isSettled := s.Values == 0 || s.Continued
+	if s.Kind == Logged {
+		isSettled = s.Hidden != nil
+	}
+	if isSettled {
 		return 0
 	}
 	return rankOf(s.Kind, s.Form)
@@ -219,7 +223,8 @@ func (c *Choice) Take(line []Value) []protocol.Point {
 	top := c.bestOn(line)
 	for i := range line {
 		v := &line[i]
-		if b := top[slices.IndexFunc(top, func(b *Value) bool { return b.Metric == v.Metric })]; v.order(b.Kind, b.Form) != 0 || differ(b.Label, v.Label) || plainer(b, v) {
+		b := top[slices.IndexFunc(top, func(b *Value) bool { return b.Metric == v.Metric })]
+		if v.order(b.Kind, b.Form) != 0 || differ(b.Label, v.Label) || plainer(b, v) {
 			continue
 		}
 		if s := c.source(v.Metric); s.Kind == Logged && v.Kind > Logged {
@@ -306,7 +311,8 @@ func announces(line string) bool {
 // isAnnouncement reports whether a value only repeats the previous one at the same step. Without a step, words must say so: test
 // loss 0.84 is the best so far. They mean nothing if the ordinary lines of the series have them as well.
 func (s *Source) isAnnouncement(v *Value) bool {
-	if s.Values == 0 || s.Kind < Whole || v.Kind < Whole || v.matched || v.Step.Says != nothing && v.Step.N != s.Step {
+	hasOtherStep := v.Step.Says != nothing && v.Step.N != s.Step
+	if s.Values == 0 || s.Kind < Whole || v.Kind < Whole || v.matched || hasOtherStep {
 		return false
 	}
 	last, number := math.Float64frombits(s.Shown.Last), inUnit(v.Number, v.Unit, s.Unit)
@@ -338,6 +344,7 @@ func (v *Value) order(kind Kind, form Form) int {
 // value is worth is decided where it is found.
 func (s *Source) take(v *Value) (counts, anew bool) {
 	order := v.order(s.Kind, s.Form)
+	isAtPastStep := v.Step.Says != nothing && v.Step.N <= s.Step
 	isBest := v.Kind == Other && (v.Label == optimal || v.Label == best)
 	switch {
 	case isBest && s.Best: // a better one
@@ -352,7 +359,7 @@ func (s *Source) take(v *Value) (counts, anew bool) {
 		return false, false
 	case v.last, v.restarts, order > 0 && s.Guess, v.Kind > s.Kind && (s.Values <= 1 || s.Kind < Whole || !s.Stepped): // of something better
 		return true, s.begin(v, v.place())
-	case v.reorders && (order > 0 || v.Step.Says != nothing && v.Step.N <= s.Step):
+	case v.reorders && (order > 0 || isAtPastStep):
 		return true, s.begin(v, v.place())
 	case order > 0 && s.Summary == nil: // a single better value is no curve
 		s.Summary = new(v.summary())
@@ -362,7 +369,7 @@ func (s *Source) take(v *Value) (counts, anew bool) {
 	case !differ(s.Label, v.Label): // the series continues
 		s.Label, s.Best = cmp.Or(s.Label, v.Label), false
 		return true, false
-	case v.isPair() || v.loose && (v.Step.Says == nothing || v.Step.N != s.Step): // one value for each step, whatever the words say
+	case v.isPair(), v.loose && (v.Step.Says == nothing || v.Step.N != s.Step): // one value for each step, whatever the words say
 		s.Label = cmp.Or(v.Label, s.Label)
 		return true, false
 	}
@@ -409,7 +416,12 @@ func (c *Choice) bestOn(line []Value) (best []*Value) {
 		at := slices.IndexFunc(best, func(b *Value) bool { return b.Metric == v.Metric })
 		if at < 0 {
 			best = append(best, v)
-		} else if order := v.order(best[at].Kind, best[at].Form); order > 0 || order == 0 && !plainer(best[at], v) && (best[at].Label == "" || best[at].Label != c.source(v.Metric).Label) {
+			continue
+		}
+		rival := best[at]
+		order := v.order(rival.Kind, rival.Form)
+		winsTie := order == 0 && !plainer(rival, v) && (rival.Label == "" || rival.Label != c.source(v.Metric).Label)
+		if order > 0 || winsTie {
 			best[at] = v
 		}
 	}
@@ -424,7 +436,7 @@ func (c *Choice) next(metric string, line Step, form Form) int64 {
 	switch {
 	case line.Says == assigned, line.Says == labelled && !plain:
 		return c.steps.Take(metric, line.N, true)
-	case line.Says >= told && (line.N > last || !has && !plain):
+	case line.Says >= told && (line.N > last || (!has && !plain)):
 		return c.steps.Take(metric, line.N, true)
 	}
 	return c.steps.Take(metric, 0, false)

@@ -19,7 +19,7 @@ func hasCJK(text string) bool {
 	return false
 }
 
-func isCJK(r rune) bool { return 0x3000 <= r && r <= 0x9fff || 0xff00 <= r && r <= 0xffef }
+func isCJK(r rune) bool { return (0x3000 <= r && r <= 0x9fff) || (0xff00 <= r && r <= 0xffef) }
 
 var (
 	// cjkPhase matches a data split at the beginning of a text, with the words for "set" and "of" behind it.
@@ -54,7 +54,10 @@ func (s *Scanner) spaced(line string) string {
 			}
 		}
 		last, _ := utf8.DecodeLastRune(b)
-		if first, _ := utf8.DecodeRuneInString(text); inWord(first) && (isCJK(first) != isCJK(last) || isCJK(first) && (isWord || ends)) {
+		first, _ := utf8.DecodeRuneInString(text)
+		changesScript := isCJK(first) != isCJK(last)
+		beginsCJKWord := isCJK(first) && (isWord || ends)
+		if inWord(first) && (changesScript || beginsCJKWord) {
 			gap()
 		}
 		b = append(b, text...)

@@ -23,7 +23,9 @@ func (s *Source) noteClosing(v *Value, isSummary bool) {
 	same := roundsTo(last, number) || roundsTo(number, last)
 	repeats := same && v.Step.Reached > 0 && v.Step.Reached == s.Reached
 	s.Closing = nil
-	if s.Values > 0 && (isSummary && s.Summary.endsRun() || repeats && !s.Repeats) {
+	isRunSummary := s.Values > 0 && isSummary && s.Summary.endsRun()
+	isFirstRepeat := s.Values > 0 && repeats && !s.Repeats
+	if isRunSummary || isFirstRepeat {
 		s.Closing = &closing{s.Step, s.Shown, isSummary, same && s.Shown.Varies}
 	}
 	s.Reached, s.Repeats = v.Step.Reached, s.Repeats || repeats
@@ -35,7 +37,7 @@ func (m *summary) endsRun() bool { return m.Step.Says <= told && !mayHaveEpoch([
 // reopen takes back the last point if it is a closing value, and reports whether it did. finished says that the script has finished.
 func (s *Source) reopen(finished bool) bool {
 	last := s.Closing
-	if last == nil || !finished && !last.Sure {
+	if last == nil || (!finished && !last.Sure) {
 		return false
 	}
 	if last.Summary {

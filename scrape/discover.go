@@ -41,7 +41,7 @@ func (s *Scanner) discover(line []byte) {
 	for _, m := range withLabel.FindAllStringSubmatchIndex(text, -1) {
 		sign, value := text[m[4]], text[m[5]:]
 		from := m[2]
-		if sign != ':' && sign != ' ' || strings.TrimSpace(text[m[4]:m[5]]) == "=" { // only the last word is the name
+		if (sign != ':' && sign != ' ') || strings.TrimSpace(text[m[4]:m[5]]) == "=" { // only the last word is the name
 			from += strings.LastIndexByte(text[m[2]:m[3]], ' ') + 1
 		}
 		from += strings.LastIndex(text[from:m[3]], "..") + 1
@@ -67,7 +67,10 @@ func (s *Scanner) discover(line []byte) {
 			_, end, r := readValue(value, &marks)
 			isTime := r == whole && (strings.HasPrefix(value[end:], ":") || strings.HasPrefix(value[end:], "it [")) // 12:30, or Validating: 3it [00:01
 			aligned := m[5]-m[4] > 1 && strings.TrimSpace(rest) == ""                                               // a row of a table, with the number in its column
-			inSentence := strings.TrimSpace(text[m[4]:m[5]]) == "" && (!strings.Contains(value[:end], ".") || aligned || !endsPhrase(rest) && !inPairs(text, from))
+			inSentence := false
+			if hasNoSign := strings.TrimSpace(text[m[4]:m[5]]) == ""; hasNoSign {
+				inSentence = !strings.Contains(value[:end], ".") || aligned || (!endsPhrase(rest) && !inPairs(text, from))
+			}
 			if r != whole || isTime || inSentence {
 				break
 			}
@@ -165,7 +168,8 @@ func (t *table) namesValue(s *Scanner, line string, cells []Cell) bool {
 // newName returns the name of a metric for words on a line; empty if it can be none, or is known.
 func (s *Scanner) newName(words string) string {
 	name := words
-	if strings.Contains(name, " ") || len(name) > 1 && strings.Trim(name[1:], "abcdefghijklmnopqrstuvwxyz") == "" {
+	isPlainWord := len(name) > 1 && strings.Trim(name[1:], "abcdefghijklmnopqrstuvwxyz") == ""
+	if strings.Contains(name, " ") || isPlainWord {
 		name = strings.ToLower(strings.ReplaceAll(name, " ", "_"))
 	}
 	if !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {

@@ -283,7 +283,8 @@ func (s *Scanner) fromDocument(root *node, step Step, phase Kind, inline bool) {
 	matches := map[string][]fieldValue{}
 	var metrics []string // in the order in which they are printed
 	walk(root, field{phase: phase}, func(f field) {
-		if len(f.segments()) == 0 || inline && strings.Contains(f.text, ",") {
+		isInlineList := inline && strings.Contains(f.text, ",")
+		if len(f.segments()) == 0 || isInlineList {
 			return
 		}
 		at := step
@@ -351,7 +352,9 @@ func (s *Scanner) fromField(f field, step Step) (values []fieldValue) {
 			if v.Kind == Whole && len(omitted) > 0 && kindIn(omitted[len(omitted)-1]) == Mean {
 				v.Kind = Mean
 			}
-			v.Line, v.At, v.path = f.name()+": "+f.text, 0, []string{f.name()}
+			v.Line = f.name() + ": " + f.text
+			v.At = 0
+			v.path = []string{f.name()}
 			values = append(values, fieldValue{v, f, how, len(segments) > 1 && f.name() == n.text, absent, byPath})
 		}
 	}

@@ -10,7 +10,7 @@ import (
 // their learning curves in such files, so a list without labels or steps is marked as a history.
 func FromJSONFile(file string) (text string, ok bool) {
 	file = strings.TrimSpace(strings.ReplaceAll(file, "\r", "\n"))
-	if file == "" || file[0] != '{' && file[0] != '[' {
+	if file == "" || (file[0] != '{' && file[0] != '[') {
 		return "", false
 	}
 	var x syntax

@@ -72,8 +72,8 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 		s.Pace = p
 		return points
 	}
-	p.Overflowed = p.Overflowed || isExtra && !isValidation
-	p.TestsAlways = announced || p.TestsAlways && s.Values > 1 // before its first value, a script describes its data
+	p.Overflowed = p.Overflowed || (isExtra && !isValidation)
+	p.TestsAlways = announced || (p.TestsAlways && s.Values > 1) // before its first value, a script describes its data
 	for _, w := range p.Waiting {
 		p.TestsAlways = p.TestsAlways || w.IsTest
 		points = c.record(points, s, w.value(v.Metric, w.Kind))
@@ -117,7 +117,8 @@ func (p *pace) count(v *Value, last float64) (isExtra bool) {
 	now, before := v.stage, p.Stage
 	hadStep, hasStep := before.isKnown() || p.Step.Says != nothing, now.isKnown() || v.Step.Says != nothing
 	repeatsEpoch := float64(v.Step.N+1) == before.Epoch
-	advanced := now.isAfter(before) || p.Step.Says != nothing && v.Step.N > p.Step.N && !repeatsEpoch
+	hasLaterStep := p.Step.Says != nothing && v.Step.N > p.Step.N && !repeatsEpoch
+	advanced := now.isAfter(before) || hasLaterStep
 	retraces := p.Resumed && hasStep && (before.isAfter(now) || v.Step.N < p.Step.N || roundsTo(v.Number, last))
 	if retraces && !advanced {
 		p.Waiting = nil // the script prints them again
@@ -166,7 +167,7 @@ func isFinalValidation(line string) bool {
 
 // IsCurve reports whether the values follow printed epochs or steps, unlike those of batches or folds.
 func (s Source) IsCurve() bool {
-	return s.Pace.Most > 0 && s.Kind >= InValidation || len(s.Pace.Waiting) > 0
+	return (s.Pace.Most > 0 && s.Kind >= InValidation) || len(s.Pace.Waiting) > 0
 }
 
 // Final is a value after the end of a curve.

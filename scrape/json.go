@@ -70,7 +70,8 @@ func (x *syntax) advance(line string) (end int, ok bool) {
 		}
 		c, inObject := token[0], strings.HasSuffix(x.Open, "{")
 		isKey := inObject && (x.Last == '{' || x.Last == ',')
-		isValue := x.Last == ':' || !inObject && (x.Last == 0 || x.Last == '[' || x.Last == ',')
+		isElement := !inObject && (x.Last == 0 || x.Last == '[' || x.Last == ',')
+		isValue := x.Last == ':' || isElement
 		complete := x.Last == 'v' || x.Last == '"'
 		switch c {
 		case '{', '[':
@@ -86,7 +87,7 @@ func (x *syntax) advance(line string) (end int, ok bool) {
 		case '"', '\'':
 			ok, c = isKey || isValue || x.Last == '"', '"' // Python continues a long string on the next line
 		default:
-			ok, c = isValue || isKey && !isLetter(c), 'v'
+			ok, c = isValue || (isKey && !isLetter(c)), 'v'
 		}
 		if isKey && token != "}" {
 			c = 'k'
@@ -133,7 +134,7 @@ func parse(text string) node {
 }
 
 func scalar(token string) node {
-	if token == "" || token[0] != '"' && token[0] != '\'' {
+	if token == "" || (token[0] != '"' && token[0] != '\'') {
 		return node{text: token}
 	}
 	text := token[1 : len(token)-1]

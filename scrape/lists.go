@@ -145,7 +145,7 @@ func (s *Scanner) phasesBeside(line string, p place) []besidePhase {
 		switch {
 		case kind == 0 && start >= p.start && start < p.end:
 			end = p.end
-		case start == end || start-at > gap || kind == 0 && !beside[word] && !isDigit(line[start]):
+		case start == end, start-at > gap, kind == 0 && !beside[word] && !isDigit(line[start]):
 			if phases < 2 || phases != numbers {
 				return nil
 			}

@@ -163,8 +163,11 @@ func (l *loggerCurve) prevails(metric string, printed *Source, holds bool) bool 
 	case !holds && l.Values < shown.Values:
 		return false
 	}
+	if roundsTo(first, firstShown) {
+		return true
+	}
 	// An evaluation is not logged for each batch. If it is printed in percent, a target or a constraint may be in percent, too.
-	return roundsTo(first, firstShown) || phaseIn(metric) > Whole && math.Abs(firstShown) < 20*math.Abs(first)
+	return phaseIn(metric) > Whole && math.Abs(firstShown) < 20*math.Abs(first)
 }
 
 // roundsTo reports whether a number is printed as another one if it is rounded to that number's digits.

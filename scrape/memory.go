@@ -52,7 +52,8 @@ func Remember(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed
 		}
 	}
 	for metric, s := range readers[0].choice.Sources() {
-		if s.Kind == 0 || s.Kind == Reported || s.Kind == Logged && s.Hidden == nil { // the report has all that is known
+		isOnlyLogged := s.Kind == Logged && s.Hidden == nil
+		if s.Kind == 0 || s.Kind == Reported || isOnlyLogged { // the report has all that is known
 			continue
 		}
 		if s.reopen(finished) {

@@ -179,7 +179,8 @@ func wordForm(word string) string {
 func (n *name) similarAt(line string, at int) (end int) {
 	for _, word := range n.words {
 		start, stop := nextPart(line, at)
-		if start == stop || start-at > 1 && strings.Trim(strings.TrimPrefix(line[at:start], "."), " ") != "" {
+		isApart := start-at > 1 && strings.Trim(strings.TrimPrefix(line[at:start], "."), " ") != ""
+		if start == stop || isApart {
 			return 0
 		}
 		printed := line[start:stop]
@@ -191,10 +192,13 @@ func (n *name) similarAt(line string, at int) (end int) {
 				printed, stop = printed+"2", stop+len(square)
 			}
 		}
-		if _, end := nextWord(line, stop); end > stop+1 && strings.IndexByte("@-", line[stop]) >= 0 && isDigit(word[len(word)-1]) && word == wordForm(printed)+line[stop+1:end] {
+		_, end := nextWord(line, stop)
+		hasSuffix := end > stop+1 && strings.IndexByte("@-", line[stop]) >= 0
+		if hasSuffix && isDigit(word[len(word)-1]) && word == wordForm(printed)+line[stop+1:end] {
 			printed, stop = word, end // Acc@1 for acc1
 		}
-		if len(printed) > 2*len(word)+8 || printed[0] < utf8.RuneSelf && printed[0]|0x20 != word[0]|0x20 || wordForm(printed) != word {
+		hasOtherInitial := printed[0] < utf8.RuneSelf && printed[0]|0x20 != word[0]|0x20
+		if len(printed) > 2*len(word)+8 || hasOtherInitial || wordForm(printed) != word {
 			return 0
 		}
 		at = stop
@@ -277,7 +281,9 @@ func (n *name) places(line, section string, all []place) []place {
 			all = n.rest.places(line, "", all)
 		}
 		for i := range all[before:] {
-			all[before+i].similar, all[before+i].half, all[before+i].kind = true, half, Whole
+			all[before+i].similar = true
+			all[before+i].half = half
+			all[before+i].kind = Whole
 		}
 	}
 	return all

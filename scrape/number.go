@@ -59,7 +59,7 @@ func inSeconds(v float64, rest string) (seconds float64, n int, is bool) {
 		return 0, 0, false
 	}
 	m := spelled.FindStringSubmatch(rest)
-	if m == nil || rest[0] == 'm' && !strings.Contains(m[2], ".") { // 1m30s
+	if m == nil || (rest[0] == 'm' && !strings.Contains(m[2], ".")) { // 1m30s
 		return 0, 0, false
 	}
 	number := func(text string) float64 { n, _ := protocol.ParseNumber(text); return n }
@@ -77,7 +77,8 @@ var denominator = regexp.MustCompile(`^(?: / |/)(\d+)`)
 
 // quotient reads the denominator of a fraction. part is the numerator.
 func quotient(rest string, part float64) (v float64, n int, is bool) {
-	if !strings.HasPrefix(rest, "/") && !strings.HasPrefix(rest, " / ") || part < 0 || part != math.Trunc(part) {
+	hasSlash := strings.HasPrefix(rest, "/") || strings.HasPrefix(rest, " / ")
+	if !hasSlash || part < 0 || part != math.Trunc(part) {
 		return 0, 0, false
 	}
 	m := denominator.FindStringSubmatch(rest)
@@ -166,7 +167,9 @@ var minus = strings.NewReplacer("−", "-", "–", "-", "﹣", "-", "－", "-")
 // belong to the number.
 func plainNumber(s string, m *decimalMark) (v float64, n int, is bool) {
 	v, n = protocol.ScanNumber(s)
-	if n < len(s) && strings.IndexByte(" )]};|%\"\t,", s[n]) < 0 || n+1 < len(s) && s[n] == ',' && isDigit(s[n+1]) {
+	hasSuffix := n < len(s) && strings.IndexByte(" )]};|%\"\t,", s[n]) < 0
+	continuesAfterComma := n+1 < len(s) && s[n] == ',' && isDigit(s[n+1])
+	if hasSuffix || continuesAfterComma {
 		return 0, 0, false
 	}
 	if point := strings.IndexByte(s[:n], '.'); point >= 0 && point+1 < n { // 5. does not show the decimal separator
@@ -194,7 +197,8 @@ func readDigits(s string, m *decimalMark) (digits string, r reading) {
 	head := s[:last]
 	mark := decimalMark(s[last])
 	single := len(marks) == 1
-	fraction := (mark == '.' || mark == ',') && (*m == 0 || *m == mark) && (single || grouped.MatchString(head) && strings.IndexByte(head, s[last]) < 0)
+	mayBeDecimalMark := (mark == '.' || mark == ',') && (*m == 0 || *m == mark)
+	fraction := mayBeDecimalMark && (single || (grouped.MatchString(head) && strings.IndexByte(head, s[last]) < 0))
 	thousands := grouped.MatchString(s) && *m != mark && (single || mark != '.' || *m == ',') // 1.234.567 may be a version
 	switch {
 	case fraction && (!thousands || mark == '.'):
@@ -212,9 +216,9 @@ func readDigits(s string, m *decimalMark) (digits string, r reading) {
 func endsNumber(rest string) bool {
 	percent := strings.HasPrefix(rest, "%")
 	rest = strings.TrimLeftFunc(rest, func(r rune) bool {
-		return r < 0x80 && isLetter(byte(r)) || r == '%' || r == 'µ' || r == 'μ'
+		return (r < 0x80 && isLetter(byte(r))) || r == '%' || r == 'µ' || r == 'μ'
 	})
-	if rest == "" || percent && rest[0] == '/' { // 12.5%/80.1%
+	if rest == "" || (percent && rest[0] == '/') { // 12.5%/80.1%
 		return true
 	}
 	if isDigit(rest[0]) || rest[0] == '_' {

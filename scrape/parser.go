@@ -27,7 +27,10 @@ type finding struct {
 // finding scans a line that lies between two offsets. Its values are valid until the next call.
 func (s *Scanner) finding(line []byte, start, end int64) finding {
 	f := finding{Anchor: start, End: end, Blank: isBlank(line), values: s.read(line)}
-	f.Redrawn, f.Text, f.Reached, f.Habits = s.whole, s.state.Text, s.state.Reached, s.state.habits()
+	f.Redrawn = s.whole
+	f.Text = s.state.Text
+	f.Reached = s.state.Reached
+	f.Habits = s.state.habits()
 	for i := range f.values {
 		f.values[i].End = end
 	}
@@ -179,7 +182,8 @@ func (p *Parser) reach(offset int64) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	err := p.parseTo(offset)
-	p.finished = p.finished || err == nil && p.lines.Offset() < offset && !p.journal.restarted()
+	hadEnded := err == nil && p.lines.Offset() < offset && !p.journal.restarted()
+	p.finished = p.finished || hadEnded
 	return err
 }
 

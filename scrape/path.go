@@ -76,7 +76,8 @@ func spelledBy(words []string, text string) (length int) {
 			return length
 		}
 		if word := wordForm(text[start:end]); length == len(words) || word != words[length] {
-			if word == "score" && end == len(text) || text[at:] == text[len(withoutUnit(text)):] {
+			endsInScore := word == "score" && end == len(text)
+			if endsInScore || text[at:] == text[len(withoutUnit(text)):] {
 				return length
 			}
 			return 0
@@ -137,7 +138,8 @@ const maxRivals = 15
 // noteRivals remembers the paths of other values that the metric's name matches as well as those of the series. counts says that
 // the value is a point.
 func (s *Source) noteRivals(v *Value, counts bool) {
-	if s.Path == nil || v.path == nil || v.entry != nil && s.Entry != nil && s.Entry.Several || v.order(s.Kind, s.Form) != 0 {
+	isAmongRecords := v.entry != nil && s.Entry != nil && s.Entry.Several
+	if s.Path == nil || v.path == nil || isAmongRecords || v.order(s.Kind, s.Form) != 0 {
 		return
 	}
 	rivals := v.rivals

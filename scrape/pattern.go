@@ -94,7 +94,8 @@ func (p *pattern) find(line string) (found []match) {
 		metric := p.metric
 		if p.name > 0 {
 			name := text(p.name)
-			if metric != "" && name != metric || name == "" || len(name) > protocol.MaxName {
+			isOtherMetric := metric != "" && name != metric
+			if isOtherMetric || name == "" || len(name) > protocol.MaxName {
 				continue
 			}
 			metric = name

@@ -27,14 +27,17 @@ func phaseWord(line string, start, end int) Kind {
 		return 0
 	}
 	before := strings.TrimRight(line[:start], " ")
-	begins := !strings.ContainsFunc(before, unicode.IsLetter) || strings.ContainsAny(before[len(before)-1:], "|:])>-([") && !endsInName(line[:start])
+	begins := true
+	if strings.ContainsFunc(before, unicode.IsLetter) {
+		begins = strings.ContainsAny(before[len(before)-1:], "|:])>-([") && !endsInName(line[:start])
+	}
 	begins = begins || logLevels[lastName(before)]
 	if line[end] == '\'' || line[end] == '"' { // {'train': {'acc': 0.9}, 'test': {'acc': 0.8}}, or {"mode": "val", "acc": 0.8}
 		isValue := strings.HasSuffix(strings.TrimRight(strings.TrimRight(before, `'"`), " "), ":")
 		begins = isValue || strings.HasPrefix(strings.ReplaceAll(line[end+1:min(end+4, len(line))], " ", ""), ":{")
 	}
 	titles := titled.MatchString(line[end:])
-	if !begins && !titles || line[end] == '.' && !titles {
+	if !titles && (!begins || line[end] == '.') {
 		return 0
 	}
 	return kind
@@ -175,8 +178,13 @@ func (s *Scanner) phrase(line string, p place, form Form) (kind Kind, word strin
 	}
 	word = lastName(strings.TrimSuffix(before, "."))
 	stem, hyphenated := strings.CutSuffix(before, "-"+word)
-	if word != "" && (isDigit(word[0]) && (!hyphenated || !s.legacy && endsInMantissa(stem)) || isNonFinite(word)) || strings.HasSuffix(before, ".") && len(word) > 4 {
-		return Whole, "" // the end of a sentence; unlike Adj. R-squared and Top-5 error
+	followsNumber := word != "" && isDigit(word[0])
+	if followsNumber && hyphenated { // an exponent, unlike Top-5 error
+		followsNumber = !s.legacy && endsInMantissa(stem)
+	}
+	followsSentence := strings.HasSuffix(before, ".") && len(word) > 4 // unlike Adj. R-squared
+	if followsNumber || followsSentence || isNonFinite(word) {
+		return Whole, ""
 	}
 	before = strings.TrimRight(strings.TrimSuffix(before, "."), " ")
 	before = strings.TrimRight(before[:len(before)-len(word)], " ")
@@ -221,12 +229,13 @@ func (s *Scanner) phrase(line string, p place, form Form) (kind Kind, word strin
 func endsPair(text, word string) bool {
 	key, is := strings.CutSuffix(text, ":")
 	key = strings.ToLower(lastName(key))
-	return strings.HasSuffix(text, "=") || text != "" && isDigit(text[len(text)-1]) && isTime(word) ||
-		is && key != "" && !hasDigit(key) && !fillers[key] && Phase(key) == 0
+	endsDuration := text != "" && isDigit(text[len(text)-1]) && isTime(word)
+	followsKey := is && key != "" && !hasDigit(key) && !fillers[key] && Phase(key) == 0
+	return strings.HasSuffix(text, "=") || endsDuration || followsKey
 }
 
 // endsInMantissa reports whether a text ends with a number up to the sign of its exponent, as "lr: 1.5e" does.
 func endsInMantissa(text string) bool {
 	digits, has := strings.CutSuffix(strings.ToLower(lastName(text)), "e")
-	return has && (isCount(digits) || digits == "" && strings.HasSuffix(text[:len(text)-1], "."))
+	return has && (isCount(digits) || (digits == "" && strings.HasSuffix(text[:len(text)-1], ".")))
 }

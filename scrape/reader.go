@@ -44,7 +44,7 @@ func (r *Reader) Next() ([]protocol.Point, error) {
 			if err != nil {
 				return nil, err
 			}
-			if f == nil || f.Anchor >= r.limit || f.End > r.limit && !r.final {
+			if f == nil || f.Anchor >= r.limit || (f.End > r.limit && !r.final) {
 				return r.end(f, parsed)
 			}
 			earlier, now := r.held.settle(f)

@@ -66,7 +66,7 @@ func (r *flatRecord) add(key, text string, at int, nested bool) {
 	case len(bare) >= len("2026-03-01T12:30") && isDigit(bare[0]) && strings.Contains(bare, ":"): // a timestamp skips the slow checks
 	case counterKeys[word] && hasDigit(bare):
 		r.stepped = true
-	case !isLabel(bare) || strings.Contains(text, "(") && bare == text: // tensor(0.4)
+	case !isLabel(bare), strings.Contains(text, "(") && bare == text: // tensor(0.4)
 		r.numbers = append(r.numbers, numberField{key, text, at})
 	case hasDigit(bare) && numberedText.MatchString(bare):
 		r.stepped = true
@@ -169,7 +169,9 @@ func (s *Scanner) inRecord(line, words string, step Step) {
 		return
 	}
 	// The step may also stand before the fields: Epoch 3: task=sums acc=0.4.
-	r.stepped = r.stepped || step.Says > told || step.Says == told && (s.state.Epoch == 0 || mayHaveEpoch([]byte(line)))
+	if !r.stepped && step.Says >= told {
+		r.stepped = step.Says > told || s.state.Epoch == 0 || mayHaveEpoch([]byte(line))
+	}
 	all := s.names
 	var full []Value
 	var short []name
@@ -185,7 +187,10 @@ func (s *Scanner) inRecord(line, words string, step Step) {
 	for i := range s.found {
 		v := &s.found[i]
 		at := slices.IndexFunc(r.numbers, func(f numberField) bool {
-			return f.at <= v.At && v.At < f.at+len(f.text) && words == line || words != line && strings.HasPrefix(words[v.At:], f.text)
+			if words != line { // the offsets differ
+				return strings.HasPrefix(words[v.At:], f.text)
+			}
+			return f.at <= v.At && v.At < f.at+len(f.text)
 		})
 		if at >= 0 {
 			r.mark(v, r.numbers[at].key)
@@ -294,11 +299,12 @@ func (e *entry) differsFrom(other *entry) (differs, total bool) {
 // first record counts and the others are its rivals, unless one is their total. Tags that change from epoch to epoch are no rivals.
 func (s *Source) admit(v *Value) (admitted bool, kept *entry) {
 	rank := rankOf(v.Kind, v.Form)
-	if v.entry == nil || v.last || v.mean || v.order(s.Kind, s.Form) < 0 || s.Entry != nil && rank < s.Entry.Rank {
+	isOutranked := v.order(s.Kind, s.Form) < 0 || (s.Entry != nil && rank < s.Entry.Rank)
+	if v.entry == nil || v.last || v.mean || isOutranked {
 		return true, s.Entry
 	}
 	own := &entry{Tags: v.entry.Tags, Key: v.entry.Key, Rank: rank, Step: v.Step.N}
-	if s.Entry == nil || rank > s.Entry.Rank || !s.Entry.Several && v.Step.N != s.Entry.Step {
+	if s.Entry == nil || rank > s.Entry.Rank || (!s.Entry.Several && v.Step.N != s.Entry.Step) {
 		return true, own
 	}
 	differs, total := own.differsFrom(s.Entry)

@@ -29,7 +29,7 @@ func (t *table) labelled(line string, cells []Cell, index string) tableRow {
 	r := tableRow{cells: cells, index: index}
 	add := func(text string, first bool) {
 		first = first && !t.Steps
-		if isLabel(text) || first && strings.ContainsFunc(text, unicode.IsLetter) { // 7B
+		if isLabel(text) || (first && strings.ContainsFunc(text, unicode.IsLetter)) { // 7B
 			r.labels = append(r.labels, segment{text: text})
 		} else if first && hasDigit(text) && !strings.Contains(text, ".") { // a class or a rank
 			r.labels = append(r.labels, segment{text, true})
@@ -71,7 +71,8 @@ func (t *table) hasGaps(cells []Cell, named bool) bool {
 		return false
 	}
 	for i, c := range cells {
-		if slices.Contains(missing, c.Text) || !named && t.Lined && c.Text == "" && t.Headings[i].Text != "" && cells[0].Text != "" {
+		namesGroup := !named && t.Lined && c.Text == "" && t.Headings[i].Text != "" && cells[0].Text != ""
+		if slices.Contains(missing, c.Text) || namesGroup {
 			return true
 		}
 	}

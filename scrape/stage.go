@@ -19,7 +19,7 @@ type stage struct {
 func (s stage) isKnown() bool { return s.Epoch > 0 || s.Step > 0 }
 
 func (s stage) isAfter(o stage) bool {
-	return s.Epoch > o.Epoch || s.Epoch == o.Epoch && s.Step > o.Step
+	return s.Epoch > o.Epoch || (s.Epoch == o.Epoch && s.Step > o.Step)
 }
 
 // noteStage updates the stage after a line was scanned. epoch is as in the stage.

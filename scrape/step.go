@@ -58,11 +58,15 @@ func (s *Scanner) contextOn(line string) Step {
 		if kind != 0 {
 			s.phases = append(s.phases, phase{start, kind})
 		}
-		if strings.IndexByte("bcfBCF", line[start]) >= 0 || end < len(line) && line[end] == '/' && isDigit(line[start]) {
+		isCounter := end < len(line) && line[end] == '/' && isDigit(line[start])
+		if strings.IndexByte("bcfBCF", line[start]) >= 0 || isCounter {
 			s.parts = append(s.parts, start)
 		}
 		i := labelAt(line, start)
-		if i < 0 || labels[i] == "epoch" && p.Epochless && loading.MatchString(line[:start]) {
+		if i < 0 {
+			continue
+		}
+		if labels[i] == "epoch" && p.Epochless && loading.MatchString(line[:start]) {
 			continue
 		}
 		n, how, ok := stepAfter(line[start+len(labels[i]):])
@@ -73,7 +77,7 @@ func (s *Scanner) contextOn(line string) Step {
 				reached = p.Reached
 			}
 			// If some epochs have fractions, the integral ones are not steps either.
-			p.Fractions = p.Fractions || !ok && how > nothing
+			p.Fractions = p.Fractions || (!ok && how > nothing)
 			if p.Fractions {
 				continue
 			}
@@ -81,7 +85,8 @@ func (s *Scanner) contextOn(line string) Step {
 				epoch = n
 			}
 		}
-		if ok && (how > best.Says || how == best.Says && i < rank) {
+		isClearer := how > best.Says || (how == best.Says && i < rank)
+		if ok && isClearer {
 			best, rank = Step{N: n, Says: how}, i
 		}
 	}
@@ -100,7 +105,7 @@ func (s *Scanner) contextOn(line string) Step {
 	if best.Says != nothing || hasEpoch {
 		p.Phase = 0 // no line of a block about an evaluation has a step of its own
 	}
-	if best.Says > told || best.Says == told && epoch < 0 {
+	if best.Says > told || (best.Says == told && epoch < 0) {
 		if rank < len(labels) && labels[rank] != "epoch" {
 			best.LineEpoch = reached
 		}
@@ -168,7 +173,7 @@ func numberAfter(rest string) (v float64, how says) {
 	v, end, r := readNumber(rest, new(decimalMark))
 	tail := rest[end:]
 	unit, _, _ := strings.Cut(tail, " ")
-	if r != whole || !endsNumber(tail) && !strings.HasPrefix(tail, "/") || isTime(unit) { // Step: 19ms
+	if r != whole || (!endsNumber(tail) && !strings.HasPrefix(tail, "/")) || isTime(unit) { // Step: 19ms
 		return 0, nothing
 	}
 	return v, how
@@ -217,10 +222,13 @@ func (s *Scanner) partOn(line string, from int, phase Kind, step Step) (kind Kin
 			before := strings.TrimRight(line[:start], " ")
 			label := strings.TrimRight(before, "[( :")
 			inBrackets := strings.HasSuffix(before, "[") || strings.HasSuffix(before, "(")
-			if !inBrackets && !strings.HasPrefix(rest[end:], " batches") || strings.EqualFold(label[max(0, len(label)-len("epoch")):], "epoch") {
+			mayCountBatches := inBrackets || strings.HasPrefix(rest[end:], " batches")
+			if !mayCountBatches || strings.EqualFold(label[max(0, len(label)-len("epoch")):], "epoch") {
 				continue // the count of epochs, or another one
 			}
-			if mean := meanSoFar(line[from:]) != line[from:]; mean || step.Says != nothing && (done != rest[at:end] || phase <= Whole) {
+			hasRunningMean := meanSoFar(line[from:]) != line[from:]
+			isWithinEpoch := step.Says != nothing && (done != rest[at:end] || phase <= Whole)
+			if hasRunningMean || isWithinEpoch {
 				return part, ""
 			}
 		} else if label, batch := single(line[start:]); batch && step.Says != nothing {

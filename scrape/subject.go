@@ -22,7 +22,9 @@ func subjectOf(before string) string {
 
 // subjectWord returns the word of a field that may be the subject; empty if it has none.
 func subjectWord(field string) string {
-	if at := strings.IndexAny(field, "0123456789"); at == 0 || at > 0 && !isLetter(field[at-1]) && field[at-1] != '/' {
+	at := strings.IndexAny(field, "0123456789")
+	followsSign := at > 0 && !isLetter(field[at-1]) && field[at-1] != '/'
+	if at == 0 || followsSign {
 		field = field[:at] // lr=0.1
 	}
 	word := strings.TrimFunc(field, func(r rune) bool { return !inWord(r) })

@@ -154,7 +154,10 @@ func (s *survey) read(stream Form, open func() io.Reader) (err error) {
 	if s.scanner, err = NewScanner(append(slices.Clip(s.rules), Rule{Name: Everything}), stream); err != nil {
 		return err
 	}
-	s.scanner.room, s.shapes, s.list, s.holder = surveyNames, map[uint64]*shape{}, nil, &shape{}
+	s.scanner.room = surveyNames
+	s.shapes = map[uint64]*shape{}
+	s.list = nil
+	s.holder = &shape{}
 	var shapes []uint16 // of each line, as indices in s.list
 	err = eachLine(open(), func(line []byte, _, _ int64) {
 		sh := s.shapeOf(line)

@@ -59,15 +59,16 @@ const boxDrawing = 0xe2
 // headings or as a rule.
 func (s *Scanner) inTable(line string, step Step) bool {
 	t := &s.state.Table
-	if len(line) > maxRow || len(t.Headings) == 0 && strings.IndexByte(line, '=') >= 0 {
+	if len(line) > maxRow || (len(t.Headings) == 0 && strings.IndexByte(line, '=') >= 0) {
 		return false
 	}
-	if line == "" || strings.IndexByte(ruleMarks, line[0]) >= 0 && strings.TrimLeft(line, ruleMarks) == "" {
+	isRule := line == "" || (strings.IndexByte(ruleMarks, line[0]) >= 0 && strings.TrimLeft(line, ruleMarks) == "")
+	if isRule {
 		return len(t.Headings) > 0
 	}
 	inner := onlyCells(line)
 	indent := max(strings.LastIndex(inner, ": "), strings.LastIndex(inner, "] ")) + len(": ")
-	if indent < len(": ") || indent != t.Indent && number.MatchString(inner[indent:]) {
+	if indent < len(": ") || (indent != t.Indent && number.MatchString(inner[indent:])) {
 		indent = 0
 	}
 	inner = strings.Repeat(" ", indent) + inner[indent:]
@@ -86,11 +87,12 @@ func (s *Scanner) inTable(line string, step Step) bool {
 			return s.inRow(line, inner, cells, label, step)
 		}
 	}
-	if continued := found.Lined && t.Lined && !t.Begun && len(found.Headings) == len(t.Headings) && !number.MatchString(inner); continued || known {
+	continued := found.Lined && t.Lined && !t.Begun && len(found.Headings) == len(t.Headings) && !number.MatchString(inner)
+	if continued || known {
 		for i := 0; continued && i < len(t.Headings); i++ {
 			found.Headings[i].Text = strings.TrimSpace(t.Headings[i].Text + " " + found.Headings[i].Text)
 		}
-		found.Steps = found.Steps || continued && t.Steps
+		found.Steps = found.Steps || (continued && t.Steps)
 		*t = found
 		return true
 	}
@@ -145,7 +147,8 @@ func mayBeHeadings(line []byte) bool {
 	if bytes.IndexByte(line, '=') >= 0 || bytes.IndexByte(line, ':') >= 0 || bytes.IndexByte(line, '.') >= 0 {
 		return false
 	}
-	return bytes.Contains(line, []byte("  ")) || bytes.ContainsAny(line, "\t|") || bytes.IndexByte(line, ',') >= 0 && bytes.IndexByte(line, ' ') < 0
+	mayBeCSV := bytes.IndexByte(line, ',') >= 0 && bytes.IndexByte(line, ' ') < 0
+	return bytes.Contains(line, []byte("  ")) || bytes.ContainsAny(line, "\t|") || mayBeCSV
 }
 
 // number matches a number that is no part of a name such as AP50.
@@ -187,7 +190,9 @@ func meanOfFolds(headings, cells []Cell) (mean float64, at int) {
 			if r != whole {
 				return 0, -1
 			}
-			mean, at, folds = mean+number, cells[i].at, folds+1
+			mean += number
+			at = cells[i].at
+			folds++
 		}
 	}
 	if folds < 2 {
@@ -246,17 +251,22 @@ func (s *Scanner) headings(line string) (t table, known bool) {
 		if quantile := strings.HasSuffix(h.Text, "%") && !tight; quantile && (!t.Lined || threeNames(cells)) {
 			number = false
 		}
-		if !named && (number || strings.Contains(h.Text, "  ") || tight && strings.ContainsAny(h.Text, ",;")) {
+		isSentence := tight && strings.ContainsAny(h.Text, ",;")
+		if !named && (number || strings.Contains(h.Text, "  ") || isSentence) {
 			return t, false
 		}
 		known = known || named
 		texts++
-		if !hasDigit(h.Text) && kindIn(h.Text) != 0 || strings.EqualFold(h.Text, "value") || isFold(h.Text) {
+		namesKind := !hasDigit(h.Text) && kindIn(h.Text) != 0
+		if namesKind || strings.EqualFold(h.Text, "value") || isFold(h.Text) {
 			phases++
 		}
-		t.Steps = t.Steps || isStep(h.Text) || texts == 1 && strings.EqualFold(h.Text, "time") // the progress of a solver
+		isSolverTime := texts == 1 && strings.EqualFold(h.Text, "time")
+		t.Steps = t.Steps || isStep(h.Text) || isSolverTime
 		for i := range s.names {
-			known = known || !tight && (s.names[i].hasPart(h.Text) || s.names[i].endsWith(h.Text))
+			if !known && !tight {
+				known = s.names[i].hasPart(h.Text) || s.names[i].endsWith(h.Text)
+			}
 		}
 	}
 	isMetric, isValue := func(h Cell) bool { return s.isMetric(h.Text) }, func(h Cell) bool { return isNumber(h.Text) }
@@ -266,7 +276,9 @@ func (s *Scanner) headings(line string) (t table, known bool) {
 	if slices.ContainsFunc(cells, func(h Cell) bool { return valued.MatchString(h.Text) }) {
 		phases = 0
 	}
-	known = texts > 1 && (known || phases > 1 || phases > 0 && (t.Lined || texts > 2 && !tight)) // the rows may have the names
+	hasClearColumns := t.Lined || (texts > 2 && !tight)
+	rowsMayHaveNames := phases > 1 || (phases > 0 && hasClearColumns)
+	known = texts > 1 && (known || rowsMayHaveNames)
 	if known || !tight {
 		t.Headings = cells
 	}
@@ -316,7 +328,10 @@ func (t *table) row(line string) (cells []Cell, label string, is bool) {
 		}
 		filled++
 	}
-	return cells, label, numbers > 0 && (t.Lined || 2*numbers >= filled || len(cells) > 2 && (aligned || t.split(line) != nil))
+	if numbers == 0 || t.Lined || 2*numbers >= filled {
+		return cells, label, numbers > 0
+	}
+	return cells, label, len(cells) > 2 && (aligned || t.split(line) != nil)
 }
 
 // underHeadings returns the cell under each heading, and the words before the first heading. It returns no cells if a word stands

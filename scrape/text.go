@@ -23,7 +23,7 @@ type printedLine struct {
 // byName finds the metrics whose names are on the line.
 func (s *Scanner) byName(text string, step Step) {
 	line := printedLine{text: text, step: step}
-	s.whole = s.batches != "" || s.bar == barOpen && step.Says != nothing
+	s.whole = s.batches != "" || (s.bar == barOpen && step.Says != nothing)
 	if step.Says == told && (s.bar != barNone || s.whole) {
 		line.step.Says = labelled // the bar of an epoch is drawn again and again
 	}
@@ -54,7 +54,8 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 		return
 	}
 	from, form, between := valueAfter(line.text, p)
-	if from > 0 && followed(line.text[from:]) || strings.HasPrefix(line.text[p.end:], ",") {
+	hasSeveralNumbers := from > 0 && followed(line.text[from:])
+	if hasSeveralNumbers || strings.HasPrefix(line.text[p.end:], ",") {
 		if at := inLists(line.text, p); at > 0 {
 			from, form, between = at, Named, ""
 		}
@@ -67,7 +68,7 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 			between, p.start = lastName(before), len(before)
 		}
 	}
-	if from == 0 || form == Spaced && n.unit {
+	if from == 0 || (form == Spaced && n.unit) {
 		if at := unitOf(line.text, n, p); at >= 0 {
 			v.At = at
 			v.Kind = Whole
@@ -96,7 +97,7 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 			s.judge(n, line, p, &v, b.kind, Whole, alone(line.text[b.at:]))
 		}
 	}
-	if from == 0 || form != Assigned && s.bar == barPart {
+	if from == 0 || (form != Assigned && s.bar == barPart) {
 		return
 	}
 	text := line.text[from:]
@@ -104,14 +105,17 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 		text = alone(text)
 	}
 	kind, label := s.phrase(line.text, p, form)
-	if kind == 0 || form == Spaced && !standsAlone(text) || s.bar == barLive && initial[label] {
+	if kind == 0 || (form == Spaced && !standsAlone(text)) {
+		return
+	}
+	if s.bar == barLive && initial[label] {
 		return
 	}
 	v.At = from
 	v.Form = form | s.out
 	v.Label = label
 	v.named = kind >= Mean
-	if p.similar || n.unit && form == Named { // frame P: kb/s: 376 is less than 215 kb/s
+	if p.similar || (n.unit && form == Named) { // frame P: kb/s: 376 is less than 215 kb/s
 		v.Form = min(form, Similar) | s.out
 	}
 	if p.half && n.hasSynonymIn(line.text[:from]) {
@@ -184,7 +188,8 @@ func (s *Scanner) judge(n *name, line *printedLine, p place, v *Value, phase, ki
 	}
 	if v.Kind == Part || v.Kind == TestedPart {
 		mean := meanSoFar(text)
-		s.whole = s.whole || len(mean) < len(text) && line.step.Says == nothing // only the mean of the last batch counts
+		awaitsLastBatch := len(mean) < len(text) && line.step.Says == nothing
+		s.whole = s.whole || awaitsLastBatch // only the mean of the last batch counts
 		text = mean
 	}
 	s.add(*v, text)
@@ -359,7 +364,10 @@ var beforeUnit = regexp.MustCompile(`(?:^|[\s(\[,])([-+]?\.?\d[\d.,]*(?:[eE][-+]
 
 // unitOf returns where the number begins of which a metric such as ns/op is the unit; -1 if there is none.
 func unitOf(line string, n *name, p place) (from int) {
-	if start, end := nextWord(line, p.end); p.start == 0 || (!n.unit || n.phase != 0) && start == p.end+1 && end > start && line[p.end] == ' ' {
+	start, end := nextWord(line, p.end)
+	precedesWord := start == p.end+1 && end > start && line[p.end] == ' '
+	beginsPhrase := (!n.unit || n.phase != 0) && precedesWord
+	if p.start == 0 || beginsPhrase {
 		return -1
 	}
 	const reach = 48 // how far a unit may be from the beginning of its number
@@ -381,7 +389,8 @@ var (
 // NumberBefore returns where the value begins if it stands before the name from start to end, although numbers may follow: 0.98 accuracy
 // with a standard deviation of 0.02. It returns -1 otherwise.
 func NumberBefore(line string, start, end int) int {
-	if start < 2 || line[start-1] != ' ' || !isDigit(line[start-2]) && line[start-2] != '%' || !strings.HasPrefix(line[end:], " ") || len(line) > maxRow {
+	followsNumber := start >= 2 && line[start-1] == ' ' && (isDigit(line[start-2]) || line[start-2] == '%')
+	if !followsNumber || !strings.HasPrefix(line[end:], " ") || len(line) > maxRow {
 		return -1
 	}
 	if !otherQuantity.MatchString(line[end:]) {
@@ -407,5 +416,6 @@ func standsAlone(s string) bool {
 	if isNonFinite(s[:end]) {
 		return afterValue.MatchString(s[end:])
 	}
-	return strings.ContainsAny(s[:end], ".e%") || s[end] != ' ' && s[end] != '\t' || strings.HasPrefix(s[end:], "  ") || strings.TrimSpace(s[end:]) == ""
+	endsInPunctuation := s[end] != ' ' && s[end] != '\t'
+	return strings.ContainsAny(s[:end], ".e%") || endsInPunctuation || strings.HasPrefix(s[end:], "  ") || strings.TrimSpace(s[end:]) == ""
 }

@@ -38,7 +38,8 @@ func (s *Scanner) title(line string) bool {
 	}
 	first, rest, _ := strings.Cut(text, " ")
 	framed := strings.ContainsRune(titleFrame, []rune(trimmed)[0])
-	title := framed || onPhase.MatchString(text) || Phase(first) != 0 && (strings.HasSuffix(strings.TrimRight(trimmed, " {"), ":") || onlyFillers(rest))
+	beginsWithPhase := Phase(first) != 0 && (strings.HasSuffix(strings.TrimRight(trimmed, " {"), ":") || onlyFillers(rest))
+	title := framed || onPhase.MatchString(text) || beginsWithPhase
 	phase := phaseIn(text)
 	if phase == 0 || !title {
 		return false
@@ -66,7 +67,7 @@ func (s *Scanner) withoutPrefix(line string) string {
 	title := m[2]
 	word := m[3]
 	namesResults := strings.TrimRight(title, " :") != word
-	isTitle := Phase(word) != 0 && namesResults || phaseWord(line, len(prefix), len(prefix)+len(word)) != 0
+	isTitle := (Phase(word) != 0 && namesResults) || phaseWord(line, len(prefix), len(prefix)+len(word)) != 0
 	hasMetric := slices.ContainsFunc(s.names, func(n name) bool { return len(n.places(line, "", nil)) > 0 }) ||
 		slices.ContainsFunc(s.patterns, func(p pattern) bool { return len(p.find(line)) > 0 })
 	start, _ := nextWord(line, 0)

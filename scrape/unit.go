@@ -170,7 +170,7 @@ func factor(unit string) (billionths float64, of string) {
 	}
 	first, size := utf8.DecodeRuneInString(unit)
 	billionths, of = prefixes[first], unit[size:]
-	if billionths == 0 || billionths < one && of == "" {
+	if billionths == 0 || (billionths < one && of == "") {
 		return one, unit
 	}
 	if binary, is := strings.CutPrefix(of, "i"); is { // KiB

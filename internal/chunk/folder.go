@@ -183,7 +183,10 @@ func (f *Folder) Keeps(earlier *Folder) bool {
 	}
 	for i, e := range earlier.Entries {
 		info, has := now[e.Path+"\x00"+e.To]
-		if !has || e.isFile() && (info.Size() != e.Size || !info.ModTime().Equal(earlier.infos[i].ModTime())) {
+		if !has {
+			return false
+		}
+		if e.isFile() && (info.Size() != e.Size || !info.ModTime().Equal(earlier.infos[i].ModTime())) {
 			return false
 		}
 	}

@@ -71,7 +71,7 @@ func (t *Table) examine(column int) (e evidence) {
 		}
 		switch cell, percent := cutPercent(row[column]); {
 		case !strings.Contains(cell, ","):
-			e.points = e.points || decimalPoint().MatchString(cell) && !pointGroups().MatchString(cell)
+			e.points = e.points || (decimalPoint().MatchString(cell) && !pointGroups().MatchString(cell))
 		case commaGroups().MatchString(cell):
 			e.numeric = e.numeric || notAList().MatchString(cell)
 			e.points = e.points || strings.Contains(cell, ".")
@@ -93,14 +93,19 @@ func (t *Table) normalizeNumbers(delimiter rune, numeric func(name string) bool)
 	for i, name := range t.Names {
 		e := t.examine(i)
 		// Spreadsheets separate by semicolons only where the comma is the decimal mark.
-		e.numeric = delimiter == ';' || numeric != nil && numeric(name) || !e.lists && (e.numeric || e.points)
+		mustBeNumeric := delimiter == ';' || (numeric != nil && numeric(name))
+		looksNumeric := !e.lists && (e.numeric || e.points)
+		e.numeric = mustBeNumeric || looksNumeric
 		columns[i], points = e, points || e.points
 	}
 	for _, e := range columns {
-		commas = commas || e.commas && (e.numeric || e.fraction && !e.lists && !points)
+		hasFractions := e.fraction && !e.lists && !points
+		if e.commas && (e.numeric || hasFractions) {
+			commas = true
+		}
 	}
 	for i, e := range columns {
-		e.numeric = e.numeric || commas && !points && !e.lists
+		e.numeric = e.numeric || (commas && !points && !e.lists)
 		if err := t.normalizeColumn(i, e, points, commas); err != nil {
 			return err
 		}
@@ -117,13 +122,13 @@ func (t *Table) normalizeColumn(column int, e evidence, points, commas bool) err
 			continue
 		}
 		cell, percent := cutPercent(row[column])
-		if !mayBeNumber(cell) || !commas && !strings.Contains(cell, ",") {
+		if !mayBeNumber(cell) || (!commas && !strings.Contains(cell, ",")) {
 			continue
 		}
 		grouped, decimal := commaGroups().MatchString(cell), decimalComma().MatchString(cell)
 		asInteger, asFraction := strings.ReplaceAll(cell, ",", ""), strings.Replace(cell, ",", ".", 1)
 		switch {
-		case pointGroups().MatchString(cell) && (commas && !points || strings.Contains(cell, ",")):
+		case pointGroups().MatchString(cell) && ((commas && !points) || strings.Contains(cell, ",")):
 			cell = strings.Replace(strings.ReplaceAll(cell, ".", ""), ",", ".", 1)
 		case !grouped && !decimal:
 			continue

@@ -99,7 +99,8 @@ func isSummary(row []string, label int, s statistic, columns []profile) bool {
 	gaps, computed, contradicted := false, false, false
 	for i, p := range columns {
 		f, ok := number(row[i])
-		gaps = gaps || row[i] == "" && p.empty == 0 && len(p.numbers)+p.strings > 0
+		isFullColumn := p.empty == 0 && len(p.numbers)+p.strings > 0
+		gaps = gaps || (row[i] == "" && isFullColumn)
 		if ok && len(p.numbers) > 1 && slices.Min(p.numbers) != slices.Max(p.numbers) {
 			agrees := s.agrees(f, p.numbers) && (styled || s != extreme)
 			computed, contradicted = computed || agrees, contradicted || !agrees
@@ -152,5 +153,7 @@ func isRemark(row []string, columns []profile) bool {
 		}
 	}
 	sentence := strings.ContainsAny(row[0], " #")
-	return misplaced >= 2 || len(row) > 1 && countValues(row) == 1 && (misplaced > 0 || missing > 0 && sentence)
+	isSingleCell := len(row) > 1 && countValues(row) == 1
+	displacesNumbers := misplaced > 0 || (missing > 0 && sentence)
+	return misplaced >= 2 || (isSingleCell && displacesNumbers)
 }

@@ -116,10 +116,13 @@ func detectDelimiter(text string) (rest string, delimiter rune) {
 					run = 0
 				}
 				run++
-				if n > 0 && (run > longest || run == longest && n > most) {
+				isBetter := run > longest || (run == longest && n > most)
+				if n > 0 && isBetter {
 					delimiter, longest, most = d, run, n
 				}
-				before, n, lines = n, 0, lines+1
+				before = n
+				n = 0
+				lines++
 			}
 			blank = r == '\n'
 			if lines == maxPreamble {

@@ -162,7 +162,8 @@ func readLease(path string) (h Holder, renewed time.Time, err error) {
 	_ = json.NewDecoder(f).Decode(&h) // an unknown holder counts, too: the disk may have been full
 	device, node := inode(info)
 	h.copied = h.Node != 0 && h.Node != node
-	if h.gone() || h.lostLock(path, device, node) || h.copied && h.Place == me().Place && h.Device == device {
+	isLocalCopy := h.copied && h.Place == me().Place && h.Device == device
+	if h.gone() || h.lostLock(path, device, node) || isLocalCopy {
 		return h, renewed, nil
 	}
 	return h, info.ModTime(), nil

@@ -44,7 +44,9 @@ func (m *Cache[K, V]) Put(key K, v V) {
 }
 
 func (m *Cache[K, V]) put(key K, v V) {
-	if _, has := m.m[key]; m.m == nil || !has && len(m.m) >= cmp.Or(m.Most, 256) {
+	_, has := m.m[key]
+	overflows := !has && len(m.m) >= cmp.Or(m.Most, 256)
+	if m.m == nil || overflows {
 		m.m = map[K]V{}
 	}
 	m.m[key] = v

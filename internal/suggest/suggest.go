@@ -28,7 +28,8 @@ func Nearest(word string, candidates []string) string {
 	best := ""
 	for _, c := range candidates {
 		longer := len(word) > 1 && strings.HasPrefix(strings.ToLower(c), strings.ToLower(word))
-		if longer && (best == "" || len(c) < len(best) || len(c) == len(best) && c < best) {
+		isBetter := best == "" || len(c) < len(best) || (len(c) == len(best) && c < best)
+		if longer && isBetter {
 			best = c
 		}
 	}

@@ -86,7 +86,8 @@ func outgrown(ctx context.Context, cl Coordinator, queue launch.Queue, all launc
 	left := all.Waiting
 	_, _, err = cl.QueryTrials(ctx, all.Sweep, `state == "pending" && class in ["oom", "lost"]`, "", 0, func(t *sweeps.Trial) bool {
 		inJob := func(id string) bool { return strings.HasSuffix(t.WorkerName, "-"+id) }
-		if exec.OfGPU(t.Outcome.Message) || t.Outcome.Class == sweeps.ClassLost && !slices.ContainsFunc(ranOut, inJob) {
+		isLostOtherwise := t.Outcome.Class == sweeps.ClassLost && !slices.ContainsFunc(ranOut, inJob)
+		if exec.OfGPU(t.Outcome.Message) || isLostOtherwise {
 			return true
 		}
 		need := all.Outgrown(t.WorkerName, largest())

@@ -42,7 +42,8 @@ func dropAsides(metric string, scans []*scanner, curve scrape.Source) {
 	}
 	for _, s := range scans {
 		maps.DeleteFunc(s.found, func(k key, _ *series) bool {
-			return !repeated[k] && (k.data != scrape.Validation || isValidation) || isValidation && k.data == scrape.Test
+			isAside := !repeated[k] && (k.data != scrape.Validation || isValidation)
+			return isAside || (isValidation && k.data == scrape.Test)
 		})
 	}
 }

@@ -46,7 +46,9 @@ func byPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64,
 			return nil, false
 		}
 		winner := winners(values, goal)
-		agree = agree && (winner == now && (!byValue || slices.EqualFunc(values, columns[0], equal)) || winner == "" && i > 0)
+		isEquivalent := winner == now && (!byValue || slices.EqualFunc(values, columns[0], equal))
+		isConstantRival := winner == "" && i > 0
+		agree = agree && (isEquivalent || isConstantRival)
 		if ambiguous[i] || first < 0 {
 			continue
 		}

@@ -189,7 +189,8 @@ next:
 		}
 		// The data split is a part of the exact name: eval_loss is not a longer name than the one that was asked for.
 		before, isExact := strings.CutSuffix(text[:ts[to-1].end], s.exact)
-		if isExact && (how == same || s.data != 0 && (before == "" || strings.IndexByte(" \t'\"([{|,", before[len(before)-1]) >= 0)) {
+		beginsName := before == "" || strings.IndexByte(" \t'\"([{|,", before[len(before)-1]) >= 0
+		if isExact && (how == same || (s.data != 0 && beginsName)) {
 			how = exact
 		}
 		return from, to, how
@@ -252,7 +253,9 @@ func (s *scanner) read(line string) {
 		if from < 0 {
 			break
 		}
-		named, s.named, i = true, true, to
+		named = true
+		s.named = true
+		i = to
 		found = s.around(from, to, how) || found
 	}
 	plain := strings.TrimSpace(line)
@@ -308,9 +311,9 @@ func (s *scanner) around(from, to int, how spelling) (found bool) {
 	near := false
 	listed, _ := scrape.InSlashes(s.text, ts[from].start, ts[to-1].end)
 	behind := s.text[ts[to-1].end:]
-	ends := scrape.NumberBefore(s.text, ts[from].start, ts[to-1].end) >= 0 ||
-		from > 0 && ts[from-1].number && strings.HasPrefix(behind, ",") || // 78.07% saved, 102400 in
-		strings.HasPrefix(behind, `",`) || strings.HasPrefix(behind, "',") // {"metric": "fid", "seconds": 101}
+	endsItem := from > 0 && ts[from-1].number && strings.HasPrefix(behind, ",")         // 78.07% saved, 102400 in
+	isStringValue := strings.HasPrefix(behind, `",`) || strings.HasPrefix(behind, "',") // {"metric": "fid", "seconds": 101}
+	ends := scrape.NumberBefore(s.text, ts[from].start, ts[to-1].end) >= 0 || endsItem || isStringValue
 	for i, slot := to, int8(0); i < len(ts) && slot < most; i++ {
 		t := ts[i]
 		if !t.number {
@@ -322,7 +325,9 @@ func (s *scanner) around(from, to int, how spelling) (found bool) {
 				continue
 			}
 			between += " " + t.text
-			own = own || slot > 0 && s.text[t.start-1] != '/' && !strings.HasPrefix(s.text[t.end:], "/") // unlike 13 us/op 76000 ops/sec
+			if slot > 0 && s.text[t.start-1] != '/' && !strings.HasPrefix(s.text[t.end:], "/") { // unlike 13 us/op 76000 ops/sec
+				own = true
+			}
 			continue
 		}
 		if slot > 0 && isErrorBar(s.text, ts[i-1]) {
@@ -338,7 +343,8 @@ func (s *scanner) around(from, to int, how spelling) (found bool) {
 		} else if near && apart(s.text, ts[i-1].end, t.start) {
 			own = true
 		}
-		k.foreign = own || slot == 1 && ends || s.other || listed > 0 && (t.end <= listed || t.start > listed+1)
+		isOtherListItem := listed > 0 && (t.end <= listed || t.start > listed+1)
+		k.foreign = own || (slot == 1 && ends) || s.other || isOtherListItem
 		s.keep(k, i, from, to)
 		found = true
 		between = ""
@@ -396,7 +402,9 @@ func (s *scanner) row() {
 	if s.numbers == len(s.ts) && !strings.ContainsAny(s.text, "|\t│┃") { // with single spaces between them, several columns are one cell
 		columns = max(columns, s.numbers)
 	}
-	if single && t.below > 8 || !single && columns < max(2, len(t.head)-1) {
+	isTooFar := single && t.below > 8
+	isTooNarrow := !single && columns < max(2, len(t.head)-1)
+	if isTooFar || isTooNarrow {
 		return
 	}
 	inCells := columns == len(row) && columns == len(t.head) // or else the place tells the column
@@ -439,6 +447,9 @@ func (s *scanner) keep(k key, number, from, to int) {
 		r = &series{}
 		s.found[k] = r
 	}
-	r.line, r.from, r.to, r.value = s.text, s.ts[from].start, s.ts[to-1].end, s.ts[number].start
+	r.line = s.text
+	r.from = s.ts[from].start
+	r.to = s.ts[to-1].end
+	r.value = s.ts[number].start
 	r.add(s.ts[number].value, s.lines)
 }

@@ -105,7 +105,10 @@ func collect(trials []*scanner, goal sweeps.Goal) (all []*reading) {
 	for _, k := range slices.SortedFunc(maps.Keys(groups), key.compare) {
 		repeated := k.part != "" && slices.ContainsFunc(trials, func(t *scanner) bool { n, has := t.parts[k.part]; return has && n == "" })
 		r := newReading(groups[k], goal, repeated)
-		if r == nil || k.words == anyWords && slices.ContainsFunc(all, func(o *reading) bool { return slices.EqualFunc(o.values, r.values, equal) }) {
+		if r == nil {
+			continue
+		}
+		if k.words == anyWords && slices.ContainsFunc(all, func(o *reading) bool { return slices.EqualFunc(o.values, r.values, equal) }) {
 			continue // it adds nothing
 		}
 		r.key = k
@@ -130,7 +133,7 @@ func (k key) compare(o key) int {
 	return cmp.Or(cmp.Compare(rank(k), rank(o)), cmp.Compare(k.slot, o.slot), strings.Compare(k.words, o.words), cmp.Compare(k.data, o.data), cmp.Compare(k.name, o.name), strings.Compare(k.part, o.part))
 }
 
-func equal(a, b float64) bool { return a == b || a != a && b != b }
+func equal(a, b float64) bool { return a == b || (a != a && b != b) }
 
 // newReading returns a reading from its series in each trial; nil if too few trials have one. The best value of a trial counts. Of a
 // count that only grows against the goal, and if all trials have the same best value, the last one counts.
@@ -151,7 +154,8 @@ func newReading(of []*series, goal sweeps.Goal, repeated bool) *reading {
 		if r.from == nil {
 			r.from = s
 		}
-		counts = counts && s.n > 2 && (goal == sweeps.Maximize && s.falls || goal != sweeps.Maximize && s.rises)
+		worsens := (goal == sweeps.Maximize && s.falls) || (goal != sweeps.Maximize && s.rises)
+		counts = counts && s.n > 2 && worsens
 	}
 	if have < len(of) && (have < 2 || 3*have < 2*len(of)) {
 		return nil
@@ -306,8 +310,10 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 		// If the metric's own number ties, as a saturated one does, that is no evidence for another name or for its last value.
 		tied := has && now == "" && slices.ContainsFunc(all, func(r *reading) bool { return r.isOwn(recorded) })
 		all = slices.DeleteFunc(all, func(r *reading) bool {
-			return has && r.isPartOf(recorded) || r.winner == "" && !(has && now == "" && proportional(r.values, recorded)) ||
-				tied && (r.foreign || r.name == longer || r.isOwn(recorded) && !r.grows)
+			isSubset := has && r.isPartOf(recorded)
+			isConstant := r.winner == "" && !(has && now == "" && proportional(r.values, recorded))
+			onlyBreaksTie := tied && (r.foreign || r.name == longer || (r.isOwn(recorded) && !r.grows))
+			return isSubset || isConstant || onlyBreaksTie
 		})
 		return slices.ContainsFunc(scans, func(s *scanner) bool { return s.named })
 	}
@@ -323,10 +329,11 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 	}
 	outcomes := decide(all, asked)
 	isEven := len(outcomes) > 1 && outcomes[1].chance > 0.99*outcomes[0].chance
-	if len(outcomes) == 0 || len(outcomes) == 1 && outcomes[0].winner == "" {
+	if len(outcomes) == 0 || (len(outcomes) == 1 && outcomes[0].winner == "") {
 		return nil
 	}
-	agrees := has && len(trials) < 2 || now != "" && !isEven && strings.Contains(outcomes[0].winner, now[:1])
+	hasSameWinner := now != "" && !isEven && strings.Contains(outcomes[0].winner, now[:1])
+	agrees := (has && len(trials) < 2) || hasSameWinner
 	isTotal := outcomes[0].best.isTotal(metric, goal, recorded)
 	if agrees && !isTotal {
 		return nil
@@ -422,7 +429,8 @@ func proportional(a, b []float64) bool {
 			return false
 		}
 	}
-	return ratio != ratio || ratio > 0 && math.Abs(math.Log10(ratio)-math.Round(math.Log10(ratio))) < 1e-9
+	isPowerOfTen := ratio > 0 && math.Abs(math.Log10(ratio)-math.Round(math.Log10(ratio))) < 1e-9
+	return ratio != ratio || isPowerOfTen
 }
 
 // show returns a reading in display form, with the shortest part of its line that finds its values, and the results that this part gives.
@@ -434,7 +442,7 @@ func (r *reading) show(trials []Trial, goal sweeps.Goal, exact bool) (shown swee
 			continue
 		}
 		isExact := proportional(found.values, r.values) && found.from.n == r.from.n
-		isCloser := values == nil || proportional(found.values, r.values) && !proportional(values, r.values)
+		isCloser := values == nil || (proportional(found.values, r.values) && !proportional(values, r.values))
 		if !isExact && (exact || !isCloser) {
 			continue
 		}
@@ -476,7 +484,7 @@ func (s *series) parts() (list []string) {
 	ts := tokens(s.line, nil)
 	from, to := len(ts), 0
 	for i, t := range ts {
-		if t.start == s.value || t.start >= s.from && t.end <= s.to {
+		if t.start == s.value || (t.start >= s.from && t.end <= s.to) {
 			from, to = min(from, i), max(to, i+1)
 		}
 	}

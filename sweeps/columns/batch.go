@@ -249,7 +249,9 @@ func appendText(p []byte, s string) []byte {
 // decode reads what encode wrote after the length.
 func (b *Batch) decode(p []byte) error {
 	d := decoder{p: p}
-	b.rows, b.first, b.last = int(d.uvarint()), d.varint(), d.varint()
+	b.rows = int(d.uvarint())
+	b.first = d.varint()
+	b.last = d.varint()
 	n := d.uvarint()
 	if n > uint64(len(p)) || b.rows < 0 || b.rows > 1<<28 {
 		return errGarbled
@@ -261,13 +263,18 @@ func (b *Batch) decode(p []byte) error {
 		if fixed == nil {
 			return errGarbled
 		}
-		h.Space, h.form, h.width, h.Kinds = Space(fixed[0]), form(fixed[1]&0x7f), fixed[2], Kinds(fixed[3])
+		h.Space = Space(fixed[0])
+		h.form = form(fixed[1] & 0x7f)
+		h.width = fixed[2]
+		h.Kinds = Kinds(fixed[3])
 		h.AsLast = fixed[1]&(1<<7) != 0
 		h.Name = d.text()
 		for range min(d.uvarint(), uint64(len(p))) {
 			h.Path = append(h.Path, d.text())
 		}
-		h.Present, h.Distinct, h.First = int(d.uvarint()), int(d.uvarint()), d.text()
+		h.Present = int(d.uvarint())
+		h.Distinct = int(d.uvarint())
+		h.First = d.text()
 		if base := d.bytes(8); base != nil {
 			h.base = binary.LittleEndian.Uint64(base)
 		}

@@ -120,7 +120,7 @@ func parseToken(s string) (any, error) {
 		return nil, errGarbled
 	case s[0] == '"' && strings.IndexByte(s, '\\') < 0 && utf8.ValidString(s) && len(s) >= 2:
 		return s[1 : len(s)-1], nil
-	case s[0] == '-' || s[0] >= '0' && s[0] <= '9':
+	case s[0] == '-' || (s[0] >= '0' && s[0] <= '9'):
 		if n, err := strconv.ParseInt(s, 10, 64); err == nil {
 			return n, nil
 		}

@@ -34,7 +34,8 @@ func decimal(p []byte) (f float64, n int) {
 		}
 	}
 	places := n - 1 - point
-	if point < 0 || digits == 0 || places >= len(fives) || n < len(p) && p[n] != ',' && p[n] != '}' {
+	hasSuffix := n < len(p) && p[n] != ',' && p[n] != '}'
+	if point < 0 || digits == 0 || places >= len(fives) || hasSuffix {
 		return 0, 0
 	}
 	// The number is digits / 5^places / 2^places. The quotient has at least 63 bits. Its last bit is set if there is

@@ -46,7 +46,9 @@ func (e *entry) add(rows int, token []byte) {
 		e.narrow()
 	}
 	e.set(rows, e.code(token))
-	if n := len(e.tokens); (n == wideTokens && rows < 2*n || n == fewTokens && rows < n+n/32) && e.key.Space == Param && !e.mixed {
+	n := len(e.tokens)
+	isMostlyDistinct := (n == wideTokens && rows < 2*n) || (n == fewTokens && rows < n+n/32)
+	if isMostlyDistinct && e.key.Space == Param && !e.mixed {
 		e.widen()
 	}
 }

@@ -45,7 +45,10 @@ func (b *Builder) flat(p []byte) bool {
 			name, value = p[1:end-1], p[end+1:]
 		}
 		end := valueEnd(value)
-		if end <= 0 || end >= len(value) || value[end] != ',' && (value[end] != '}' || end != len(value)-1) {
+		if end <= 0 || end >= len(value) {
+			return false
+		}
+		if isLast := value[end] == '}' && end == len(value)-1; value[end] != ',' && !isLast {
 			return false
 		}
 		if next != nil {

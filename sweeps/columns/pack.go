@@ -147,7 +147,9 @@ func packCodes(h *Head, to []byte, e *entry, rows int) []byte {
 	if h.Present == 0 {
 		return to
 	}
-	h.form, h.Distinct, h.First = codes, len(e.tokens), e.tokens[0]
+	h.form = codes
+	h.Distinct = len(e.tokens)
+	h.First = e.tokens[0]
 	to = binary.AppendUvarint(to, uint64(len(e.tokens)))
 	for _, token := range e.tokens {
 		to = appendText(to, token)

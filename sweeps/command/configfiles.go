@@ -101,7 +101,8 @@ func (p *Program) Multirun(task *sweeps.Task, script string, params sweeps.Param
 		return text, err
 	})
 	asks := func(word string) bool { return word == "-m" || word == "--multirun" || word == "hydra.mode=MULTIRUN" }
-	return is && !slices.Contains(given, "hydra.mode=RUN") || slices.ContainsFunc(given, asks)
+	isInConfig := is && !slices.Contains(given, "hydra.mode=RUN")
+	return isInConfig || slices.ContainsFunc(given, asks)
 }
 
 // MultirunWarning describes the result of [Program.Multirun], with a hint.

@@ -165,7 +165,8 @@ func (c *composition) add(file, key string, node *yaml.Node, top bool) {
 	for i := 0; node.Kind == yaml.MappingNode && i+1 < len(node.Content); i += 2 {
 		own, value := node.Content[i].Value, node.Content[i+1]
 		name := joinKeys(key, own)
-		if strings.HasPrefix(own, "_") || own == "<<" || top && own == "defaults" || name == "hydra" {
+		isDefaultsList := top && own == "defaults"
+		if strings.HasPrefix(own, "_") || own == "<<" || isDefaultsList || name == "hydra" {
 			continue
 		}
 		if value.Kind != yaml.ScalarNode {

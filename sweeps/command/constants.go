@@ -44,7 +44,8 @@ func (s *source) constants() (all []constant) {
 				depth--
 			}
 		}
-		c.statement, c.indented = depth == 0 && part(3) == "" && strings.Contains(c.key, "="), strings.HasSuffix(part(1), " ") || strings.HasSuffix(part(1), "\t")
+		c.statement = depth == 0 && part(3) == "" && strings.Contains(c.key, "=")
+		c.indented = strings.HasSuffix(part(1), " ") || strings.HasSuffix(part(1), "\t")
 		inTuple := depth == 0 && s.text[from+at[0]] == ',' // as in a, b = 1, 2
 		// A keyword argument does not count, because nothing shows whether its call is the one that trains.
 		isEntry := depth > 0 && strings.Contains(c.key, ":")
@@ -78,7 +79,8 @@ func (p *Program) asVariables(s *source, module bool) {
 			name := strings.ToLower(c.name)
 			isPlain := c.statement && !c.indented
 			alone := times[kind(c)] == 1
-			if c.statement != statements || p.replace[name].advice != "" || !isPlain && (module || !alone) {
+			isReplaceable := isPlain || (alone && !module)
+			if c.statement != statements || p.replace[name].advice != "" || !isReplaceable {
 				continue
 			}
 			if module {

@@ -177,26 +177,38 @@ func (p *Program) declare(o Option, variable, sub, call string, args []field) {
 		on = []string{"--" + variable}
 		off = []string{""}
 		variable = ""
-		o.Type, o.Default, o.joined = kind, args[1].value, joined[call]
+		o.Type = kind
+		o.Default = args[1].value
+		o.joined = joined[call]
 		if strings.HasPrefix(kind, "multi") {
 			o.Values = Repeated
 		}
 	}
-	o.Type, o.Choices, o.Required = cmp.Or(set["type"], o.Type), set["choices"], set["required"] == "True"
+	o.Type = cmp.Or(set["type"], o.Type)
+	o.Choices = set["choices"]
+	o.Required = set["required"] == "True"
 	nargs := set["nargs"] + set["n_args"]
-	if nargs != "" && nargs != "?" || strings.HasPrefix(o.Type, "(") {
+	takesSeveral := nargs != "" && nargs != "?"
+	if takesSeveral || strings.HasPrefix(o.Type, "(") {
 		o.Values = Many
 	}
 	if len(on) == 0 {
 		if o.Name == "" {
-			o.Name, o.Place, o.Required = variable, true, o.Default == "" && !strings.ContainsAny(nargs, "?*") && set["required"] != "False"
+			o.Name = variable
+			o.Place = true
+			o.Required = o.Default == "" && !strings.ContainsAny(nargs, "?*") && set["required"] != "False"
 			p.rest = p.rest || strings.HasSuffix(nargs, "REMAINDER")
 		}
 		p.add(variable, o, sub)
 		return
 	}
 	o.Name, o.strict = on[0], o.Type == "bool" && call == "add_argument"
-	o.separate = call == "add_argument" && !p.python() || call != "add_argument" && len(o.Name) == 2 // where = would be a part of the value
+	// These parsers would take = for a part of the value.
+	if call == "add_argument" {
+		o.separate = !p.python()
+	} else {
+		o.separate = len(o.Name) == 2
+	}
 	action, constant := set["action"], set["flag_value"]
 	if action == "store_const" { // with nargs="?", the constant is only for an option without a value
 		constant = set["const"]
@@ -256,7 +268,9 @@ func (p *Program) add(name string, o Option, sub string) {
 	} else if known.Switch != nil { // each value may have an option
 		for value, option := range o.Switch {
 			// A value that was expressed by leaving an option out gets an explicit one, because the default may be the other value.
-			if was, has := known.Switch[value]; !has || was == "" && !slices.Contains(slices.Collect(maps.Values(known.Switch)), option) {
+			was, has := known.Switch[value]
+			becomesExplicit := was == "" && !slices.Contains(slices.Collect(maps.Values(known.Switch)), option)
+			if !has || becomesExplicit {
 				known.Switch[value] = option
 			}
 		}

@@ -51,7 +51,8 @@ func (p *Program) Offers(named []string, read func(file string) ([]byte, error))
 	}
 	for i, file := range append([]string{p.settingsFile()}, named...) {
 		keys := ConfigKeys(file, read)
-		if i == 0 && len(keys) > 0 || slices.ContainsFunc(keys, promises) || slices.ContainsFunc(keys, Declared.Varies) {
+		isDefaultConfig := i == 0 && len(keys) > 0
+		if isDefaultConfig || slices.ContainsFunc(keys, promises) || slices.ContainsFunc(keys, Declared.Varies) {
 			return withKeys(all, keys), file
 		}
 	}
@@ -120,7 +121,10 @@ func (d Declared) isDetail() bool {
 	has := func(list ...string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(list, word) })
 	}
-	return has(promising...) && has(qualifying...) || has("decay", "gamma", "drop") && has("lr") || has("decay") && has("rate") && !has("weight")
+	isQualified := has(promising...) && has(qualifying...)
+	isSchedule := has("decay", "gamma", "drop") && has("lr")
+	isDecayRate := has("decay") && has("rate") && !has("weight")
+	return isQualified || isSchedule || isDecayRate
 }
 
 // Promise says how likely a first sweep varies the option: the lower, the likelier. It is negative unless the name says that the option
@@ -233,14 +237,16 @@ func (d Declared) Output() string {
 	last, file := words[len(words)-1], d.Value()
 	isOutput := strings.HasSuffix(d.Parameter, "default_root_dir") ||
 		slices.ContainsFunc([]string{"save", "output", "out", "work", "outdir", "workdir"}, func(word string) bool { return slices.Contains(words, word) })
-	isPath := slices.Contains([]string{"dir", "folder", "path", "file", "outdir", "workdir"}, last) || strings.ContainsAny(file, "./") && slices.Contains([]string{"save", "output", "out"}, last)
-	ofCheckpoints := slices.Contains([]string{"checkpoint", "checkpoints", "ckpt"}, words[0]) &&
-		(len(words) == 1 && last == "checkpoints" || len(words) == 2 && (last == "dir" || last == "folder"))
+	defaultsToPath := strings.ContainsAny(file, "./") && slices.Contains([]string{"save", "output", "out"}, last)
+	isPath := slices.Contains([]string{"dir", "folder", "path", "file", "outdir", "workdir"}, last) || defaultsToPath
+	isDir := last == "dir" || last == "folder"
+	isCheckpointDir := len(words) == 2 && isDir && slices.Contains([]string{"checkpoint", "checkpoints", "ckpt"}, words[0])
+	ofCheckpoints := isCheckpointDir || (len(words) == 1 && last == "checkpoints")
 	switch {
 	case ofCheckpoints && strings.HasPrefix(file, `"`): // without a default, it may name a model to load
 	case !isOutput || !isPath:
 		return ""
-	case file == "" && (last == "dir" || last == "folder"):
+	case file == "" && isDir:
 		return "."
 	case !strings.HasPrefix(file, `"`):
 		return ""

@@ -58,7 +58,8 @@ func (p *Program) Edit(text string, names []string) (changed string, shown []str
 	if strings.Contains(text, "\r\n") {
 		end = "\r\n"
 	}
-	first, put, variables := len(lines), map[int]string{}, false // what to put before a line
+	first, variables := len(lines), false
+	put := map[int]string{} // what to put before a line
 	for _, name := range names {
 		e := p.replace[strings.ToLower(name)].edit
 		if e.line == 0 || e.line > len(lines) || strings.Count(lines[e.line-1], e.old) != 1 {

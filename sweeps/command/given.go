@@ -54,7 +54,7 @@ func argumentsOf(items []string) []string {
 }
 
 func isProgram(word string) bool {
-	return word == "${program}" || Script(word, nil) && !strings.HasPrefix(word, "-")
+	return word == "${program}" || (Script(word, nil) && !strings.HasPrefix(word, "-"))
 }
 
 // flag returns the option that a flag names or, as argparse allows, abbreviates. An unknown one has no name.

@@ -195,7 +195,7 @@ func (m making) define(name, group string) bool {
 // functions makes subcommands of the functions of a file, or of the methods of a class.
 func (m making) functions(s *source, methods bool) {
 	for _, at := range headed().FindAllStringSubmatchIndex(s.code(), -1) {
-		if name := s.code()[at[6]:at[7]]; at[2] < at[3] == methods && s.code()[at[4]:at[5]] == "def" && name[0] != '_' {
+		if name := s.code()[at[6]:at[7]]; (at[2] < at[3]) == methods && s.code()[at[4]:at[5]] == "def" && name[0] != '_' {
 			m.parameters(s, s.list(at[1]), "", name)
 		}
 	}
@@ -232,10 +232,15 @@ func (m making) parameters(s *source, fields []field, group, sub string) {
 		if name == "" { // it has neither a type nor a default
 			name = f.value
 		}
-		if name == "self" || word().FindString(name) != name || s.installed && (name[0] == '_' || strings.Contains(f.kind, "ClassVar")) || m.groups && f.kind != "" && m.define(f.kind, group+name+".") {
+		isInternal := s.installed && (name[0] == '_' || strings.Contains(f.kind, "ClassVar"))
+		if name == "self" || word().FindString(name) != name || isInternal {
 			continue
 		}
-		o := Option{Name: "--" + group + name, Type: f.kind, File: s.name, Line: s.line(f.from), Installed: s.installed, Place: m.maker.places && !given || strings.Contains(f.kind, "Positional["), Required: !given}
+		if m.groups && f.kind != "" && m.define(f.kind, group+name+".") {
+			continue
+		}
+		isPositional := (m.maker.places && !given) || strings.Contains(f.kind, "Positional[")
+		o := Option{Name: "--" + group + name, Type: f.kind, File: s.name, Line: s.line(f.from), Installed: s.installed, Place: isPositional, Required: !given}
 		if m.hyphens {
 			o.Name = strings.ReplaceAll(o.Name, "_", "-")
 		}
@@ -261,7 +266,7 @@ func (m making) parameters(s *source, fields []field, group, sub string) {
 			m.declare(o, name, sub, "Option", s.list(f.to-len(before)))
 			continue
 		}
-		o.Place = o.Place || m.maker == typer && strings.Contains(code, "Argument(")
+		o.Place = o.Place || (m.maker == typer && strings.Contains(code, "Argument("))
 		if (m.maker == plain || m.maker == typer) && !strings.Contains(code, "default_factory") { // the others read None
 			o.null = nullFormOf(o, nil)
 		}

@@ -39,7 +39,7 @@ func (p *Program) IsKnown() bool { return !p.IsIncomplete() && (p.showsAll() || 
 
 // showsAll reports whether the program takes only the options that its source shows.
 func (p *Program) showsAll() bool {
-	return p.sets == nil && (p.closed || p.style == dashed && len(p.options) > 0)
+	return p.sets == nil && (p.closed || (p.style == dashed && len(p.options) > 0))
 }
 
 // withoutRejected returns the parameters without the inputs of expressions for which the program has no option.
@@ -126,7 +126,7 @@ func (p *Program) Instead(name string) string {
 // have a word in common, or they differ in a few letters. It is 0 if they are unlike.
 func likeness(a, b string) int {
 	x, y := strings.Split(strings.ToLower(a), "_"), strings.Split(strings.ToLower(b), "_")
-	if a == b || len(x) > 1 && initials(x) == y[0] && len(y) == 1 || len(y) > 1 && initials(y) == x[0] && len(x) == 1 {
+	if a == b || isAcronym(x, y) || isAcronym(y, x) {
 		return 1000
 	}
 	common := 0
@@ -139,6 +139,11 @@ func likeness(a, b string) int {
 		return 1
 	}
 	return common
+}
+
+// isAcronym reports whether short is one word that consists of the initials of several words.
+func isAcronym(short, words []string) bool {
+	return len(short) == 1 && len(words) > 1 && initials(words) == short[0]
 }
 
 func initials(words []string) string {
@@ -173,9 +178,10 @@ func (p *Program) Refuses(name string, v any) string {
 	text := p.print(o.typed(v))
 	_, err := strconv.ParseFloat(text, 64)
 	number, isFloat := v.(float64)
+	hasFraction := isFloat && number != math.Trunc(number)
 	choices := texts(o.Choices)
 	switch {
-	case (o.Type == "int" || o.Type == "integer") && (err != nil || isFloat && number != math.Trunc(number)):
+	case (o.Type == "int" || o.Type == "integer") && (err != nil || hasFraction):
 		return "integers"
 	case o.Type == "float" && err != nil && !slices.Contains([]string{"inf", "-inf", "nan"}, text):
 		return "numbers"

@@ -45,7 +45,7 @@ var escapes = strings.NewReplacer(`\t`, "\t", `\n`, "\n", `\r`, "\n")
 func findNameless(files []*source) (found Nameless) {
 	for i, s := range files {
 		result, named := s.nameless()
-		if named || i == 0 && result.Name == "" {
+		if named || (i == 0 && result.Name == "") {
 			return Nameless{}
 		}
 		if i == 0 {

@@ -237,7 +237,9 @@ func (n *notebook) with(inserts []binding) ([]byte, error) {
 				code = code[:b.end] + "; " + b.name + " = " + b.value + code[b.end:]
 			}
 		}
-		c["source"], c["outputs"], c["execution_count"] = code, []any{}, nil
+		c["source"] = code
+		c["outputs"] = []any{}
+		c["execution_count"] = nil
 	}
 	return json.MarshalIndent(file, "", " ")
 }

@@ -24,8 +24,9 @@ func (s *source) subclassedParsers() (classes []string) {
 	}
 	for _, at := range parserCall().FindAllStringSubmatchIndex(s.code(), -1) {
 		call, args := s.code()[at[4]:at[5]], s.list(at[1])
-		if at[2] >= 0 || len(args) == 0 || args[0].name != "" && args[0].name != "dataclass_types" ||
-			slices.ContainsFunc(libraries, func(l library) bool { return l.mark == call }) {
+		isDefinition := at[2] >= 0
+		getsClasses := len(args) > 0 && (args[0].name == "" || args[0].name == "dataclass_types")
+		if isDefinition || !getsClasses || slices.ContainsFunc(libraries, func(l library) bool { return l.mark == call }) {
 			continue
 		}
 		names := s.withAssigned(word().FindAllString(s.code()[args[0].from:args[0].to], -1), at[0])

@@ -231,7 +231,8 @@ func NewestCheckpoint(entries []Entry, pattern string) string {
 		isFramework := func(e Entry) bool {
 			name := path.Base(e.Path)
 			// A bare number also names runs and folds, so it counts only if nothing else does.
-			return path.Ext(name) == ".ckpt" || e.Dir && numberedDir().MatchString(name) && digitRun().FindString(name) != name
+			isStepDir := e.Dir && numberedDir().MatchString(name) && digitRun().FindString(name) != name
+			return path.Ext(name) == ".ckpt" || isStepDir
 		}
 		isState := func(e Entry) bool { return !e.Dir && stateFile().MatchString(e.Path) }
 		isNumber := func(e Entry) bool { return e.Dir && numberedDir().MatchString(path.Base(e.Path)) }
@@ -295,6 +296,7 @@ func compareAge(a, b string) int {
 func (d Declared) Resumes() bool {
 	name := d.Parameter[strings.LastIndexByte(d.Parameter, '.')+1:]
 	names := []string{"resume_from_checkpoint", "ckpt_path", "resume", "resume_from", "resume_path", "resume_checkpoint", "resume_ckpt"}
-	isBool := d.Switch != nil || strings.Contains(d.Type, "bool") && !strings.Contains(d.Type, "str")
+	hasBoolType := strings.Contains(d.Type, "bool") && !strings.Contains(d.Type, "str")
+	isBool := d.Switch != nil || hasBoolType
 	return slices.Contains(names, name) && !isBool && !d.Required && !d.Place && slices.Contains([]string{"", "None", `""`, "''"}, d.Default)
 }

@@ -56,7 +56,7 @@ func (s *source) isParameter(name string, at int) bool {
 	for i, inner := len(heads)-1, indent(at); i >= 0 && inner >= 0; i-- {
 		end := heads[i][1]
 		if outer := indent(end); outer < inner || !strings.Contains(s.text[end:at], "\n") {
-			if slices.ContainsFunc(s.list(end), func(f field) bool { return f.name == name || f.name == "" && f.value == name }) {
+			if slices.ContainsFunc(s.list(end), func(f field) bool { return f.name == name || (f.name == "" && f.value == name) }) {
 				return true
 			}
 			inner = outer
