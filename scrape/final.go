@@ -48,47 +48,76 @@ type waiting struct {
 // appendPoints appends the points that a value adds to the series of a source, after those that have waited for it.
 func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []protocol.Point {
 	counts, continues := s.preview(v)
-	if !counts && s.crosses(v) && v.order(s.Kind, s.Form) < 0 {
-		return c.cross(points, s, v)
-	}
 	if !counts {
+		if s.crosses(v) && v.order(s.Kind, s.Form) < 0 {
+			return c.cross(points, s, v)
+		}
 		return c.record(points, s, v)
 	}
+
+	// Recording a value may reset the source, so the pace is updated in a copy.
 	var p pace
 	if continues {
 		p = s.Pace
 	}
-	inherited := p.Resumed
-	announced := v.stage.Test != 0 && v.stage.Test != p.Stage.Test
-	isTest, isExtra := announced && !p.TestsAlways, p.count(v, math.Float64frombits(s.Shown.Last))
-	room := maxWaiting
-	if p.Most == 0 && !announced { // a training of one epoch may have several evaluations
-		room = 1
-	}
-	diverged := math.IsNaN(v.Number) || math.IsInf(v.Number, 0)
-	isValidation := !announced && len(p.Waiting) == 0 && isFinalValidation(v.Line)
-	if continues && (isExtra || isTest) && len(p.Waiting) < room && !diverged && !isValidation {
-		p.Waiting = append(slices.Clip(p.Waiting), waiting{v.summary(), v.Kind, isTest, v.stage.Epoch, !isExtra && p.Current <= max(p.Most, 1)})
+	wasResumed := p.Resumed
+	followsTestWord := v.stage.Test != 0 && v.stage.Test != p.Stage.Test
+	isExtra := p.count(v, math.Float64frombits(s.Shown.Last)) // overwrites p.Resumed and p.Stage
+
+	isTest := followsTestWord && !p.TestsAlways
+	isValidation := !followsTestWord && len(p.Waiting) == 0 && isFinalValidation(v.Line)
+	hasDiverged := math.IsNaN(v.Number) || math.IsInf(v.Number, 0)
+	mayBeFinal := continues && (isExtra || isTest) && !isValidation && !hasDiverged
+	if mayBeFinal && p.canDefer(followsTestWord) {
+		p.Waiting = append(slices.Clip(p.Waiting), waiting{
+			summary:         v.summary(),
+			Kind:            v.Kind,
+			IsTest:          isTest,
+			Epoch:           v.stage.Epoch,
+			MayBeValidation: !isExtra && p.Current <= max(p.Most, 1),
+		})
 		s.Pace = p
 		return points
 	}
-	p.Overflowed = p.Overflowed || (isExtra && !isValidation)
-	p.TestsAlways = announced || (p.TestsAlways && s.Values > 1) // before its first value, a script describes its data
-	for _, w := range p.Waiting {
-		p.TestsAlways = p.TestsAlways || w.IsTest
-		points = c.record(points, s, w.value(v.Metric, w.Kind))
+
+	// The curve continues, so the deferred values were not final.
+	if isExtra && !isValidation {
+		p.Overflowed = true
+	}
+	hadTestWords := p.TestsAlways && s.Values > 1 // before its first value, a script describes its data
+	p.TestsAlways = followsTestWord || hadTestWords || p.hasDeferredTest()
+	points = c.recordDeferred(points, s, v.Metric, p.Waiting, wasResumed)
+	points = c.record(points, s, v)
+	p.Waiting = nil
+	s.Pace = p
+	return points
+}
+
+// canDefer reports whether there is room for another deferred value.
+func (p *pace) canDefer(followsTestWord bool) bool {
+	if p.Most == 0 && !followsTestWord { // a training run of one epoch may have several evaluations
+		return len(p.Waiting) == 0
+	}
+	return len(p.Waiting) < maxWaiting
+}
+
+func (p *pace) hasDeferredTest() bool {
+	return slices.ContainsFunc(p.Waiting, func(w waiting) bool { return w.IsTest })
+}
+
+// recordDeferred appends the points of deferred values, and remembers how far the training had come when each was printed.
+func (c *Choice) recordDeferred(points []protocol.Point, s *Source, metric string, values []waiting, areInherited bool) []protocol.Point {
+	for _, w := range values {
+		points = c.record(points, s, w.value(metric, w.Kind))
 		if len(points) == 0 {
 			continue
 		}
 		late := latePoint{points[len(points)-1], s.place(w.Epoch)}
-		if inherited { // the attempt has not printed it, so it says nothing about where the script has resumed
+		if areInherited { // this attempt has not printed it, so it does not show where the script has resumed
 			late.place = protocol.Nowhere
 		}
 		c.late = append(c.late, late)
 	}
-	points = c.record(points, s, v)
-	p.Waiting = nil
-	s.Pace = p
 	return points
 }
 
@@ -140,7 +169,7 @@ func (p *pace) count(v *Value, last float64) (isExtra bool) {
 // interrupted first epoch, an unlabeled value is more likely its second evaluation.
 func (p pace) inherited(finished bool) pace {
 	p.Stage.Test, p.Resumed = 0, true
-	if finished || p.Most > 0 || slices.ContainsFunc(p.Waiting, func(w waiting) bool { return w.IsTest }) {
+	if finished || p.Most > 0 || p.hasDeferredTest() {
 		p.Current, p.Waiting = max(1, p.Current-len(p.Waiting)), nil
 	}
 	return p

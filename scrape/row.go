@@ -121,7 +121,9 @@ func (s *Scanner) addCell(r *tableRow, column int, v Value) {
 // fromRow adds the metric's value in a row. The name may be that of a column, of a label, or of both together.
 func (s *Scanner) fromRow(n *name, r *tableRow, v Value) {
 	v.Metric = n.text
-	_ = s.inColumn(n, r, v) || s.atCrossing(n, r, v) || s.behindLabel(n, r, v)
+	if !s.inColumn(n, r, v) && !s.atCrossing(n, r, v) {
+		s.behindLabel(n, r, v)
+	}
 }
 
 // inColumn adds the values under headings that are the metric's name, and reports whether there is such a heading.
@@ -188,13 +190,13 @@ func (t *table) hasColumn(heading string) bool {
 	return slices.ContainsFunc(t.Headings, func(h Cell) bool { return h.Text == heading })
 }
 
-// behindLabel adds the value of a row whose labels have the metric's name, and reports whether it is such a row.
-func (s *Scanner) behindLabel(n *name, r *tableRow, v Value) bool {
+// behindLabel adds the value of a row whose labels have the metric's name.
+func (s *Scanner) behindLabel(n *name, r *tableRow, v Value) {
 	how, omitted := n.follows(r.labels, false)
 	if i := slices.IndexFunc(r.names(), n.matchesRow); i >= 0 {
 		omitted = slices.Delete(r.names(), i, i+1)
 	} else if how == noFit {
-		return false
+		return
 	}
 	s.describe(&v, omitted)
 	headings, before := s.state.Table.Headings, len(s.found)
@@ -225,7 +227,6 @@ func (s *Scanner) behindLabel(n *name, r *tableRow, v Value) bool {
 		}
 		s.addCell(r, columns[0], v)
 	}
-	return true
 }
 
 // labelsFirst reports whether no label follows a number. Otherwise the line may be a sentence with numbers that happens to fit the columns.

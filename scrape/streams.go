@@ -25,7 +25,9 @@ func (s *Source) crosses(v *Value) bool {
 // cross notes such a value, which does not count. But if the series is a single value, and standard error has a curve, they change places.
 func (c *Choice) cross(points []protocol.Point, s *Source, v *Value) []protocol.Point {
 	other := s.Crossing
-	if len(other.Values) > 0 && s.Values == 1 && v.stage.isAfter(other.Stage) && other.Stage.isKnown() && v.order(other.Values[0].Kind, other.Values[0].Form) == 0 {
+	hasAdvanced := len(other.Values) > 0 && v.stage.isAfter(other.Stage)
+	isCurve := hasAdvanced && other.Stage.isKnown() && v.order(other.Values[0].Kind, other.Values[0].Form) == 0
+	if isCurve && s.Values == 1 {
 		single := waiting{summary: summary{Place: s.First, Unit: s.Unit, Bits: s.Shown.First}, IsTest: s.Pace.Stage.Test != 0 || s.Kind == Test}
 		*s = Source{Logger: s.Logger, Crossing: crossing{Values: append([]waiting{single}, s.Pace.Waiting...)}}
 		delete(c.steps, v.Metric)
@@ -40,7 +42,7 @@ func (c *Choice) cross(points []protocol.Point, s *Source, v *Value) []protocol.
 	}
 	switch {
 	case other.Many:
-	case len(other.Values) == maxWaiting, len(other.Values) > 0 && v.stage.isAfter(other.Stage):
+	case len(other.Values) == maxWaiting, hasAdvanced:
 		s.Crossing = crossing{Many: true}
 	case !math.IsNaN(v.Number):
 		w := waiting{v.summary(), v.Kind, v.stage.Test != 0 || v.Kind == Test, v.stage.Epoch, false}

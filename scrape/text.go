@@ -70,17 +70,7 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 	}
 	if from == 0 || (form == Spaced && n.unit) {
 		if at := unitOf(line.text, n, p); at >= 0 {
-			v.At = at
-			v.Kind = Whole
-			v.Form = Spaced | s.out
-			v.loose = !n.unit
-			v.Label = subjectOf(line.text[:at]) + strings.Repeat("'", len(s.found)-s.others)
-			if s.bar == barLive {
-				v.Kind = Running
-			} else if !n.unit {
-				v.Kind = Other // 75166 bytes
-			}
-			s.add(v, line.text[at:])
+			s.addValueBeforeUnit(n, v, at)
 			return
 		}
 	}
@@ -146,6 +136,20 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 		}
 	}
 	s.judge(n, line, p, &v, phase, kind, text)
+}
+
+// addValueBeforeUnit adds the number at an offset of the value's line, whose unit is the metric's name: 215 kb/s.
+func (s *Scanner) addValueBeforeUnit(n *name, v Value, at int) {
+	v.At = at
+	v.Kind, v.Form = Whole, Spaced|s.out
+	v.loose = !n.unit
+	v.Label = subjectOf(v.Line[:at]) + strings.Repeat("'", len(s.found)-s.others)
+	if s.bar == barLive {
+		v.Kind = Running
+	} else if !n.unit {
+		v.Kind = Other // 75166 bytes
+	}
+	s.add(v, v.Line[at:])
 }
 
 // rowLabel matches the word before the first of several names with values: LOC: precision: 94%; recall: 96%

@@ -153,36 +153,7 @@ func (m making) define(name, group string) bool {
 				m.parameters(s, s.list(at[1]), group, "")
 				return true
 			}
-			inherit := func() {
-				for _, base := range word().FindAllString(s.code()[at[1]:s.end(at[1], "\n")], -1) {
-					m.incomplete = m.incomplete || base == name // it extends another module's class of the same name
-					m.define(base, group)
-				}
-			}
-			if m.maker.places { // arguments by position begin with those of the bases
-				inherit()
-			}
-			class := s.part(at[1], at[1]+outside().FindStringIndex(s.code()[at[1]:])[0])
-			if m.methods {
-				m.functions(class, true)
-			}
-			var fields []field
-			indent := ""
-			for _, at := range typed().FindAllStringSubmatchIndex(class.code(), -1) {
-				indent = cmp.Or(indent, class.code()[at[2]:at[3]])
-				if indent == class.code()[at[2]:at[3]] {
-					fields = append(fields, class.field(at[3], class.end(at[3], "\n")))
-				}
-			}
-			m.parameters(class, fields, group, "")
-			for _, at := range headed().FindAllStringSubmatchIndex(class.code(), -1) {
-				if len(m.roots) > 0 && class.code()[at[6]:at[7]] == "__init__" {
-					m.parameters(class, class.list(at[1]), group, "")
-				}
-			}
-			if !m.maker.places { // the first default counts
-				inherit()
-			}
+			m.addClassOptions(s, at[1], name, group)
 			return true
 		}
 	}
@@ -190,6 +161,40 @@ func (m making) define(name, group string) bool {
 		m.imported = append(m.imported, name)
 	}
 	return false
+}
+
+// addClassOptions makes options of a class and its bases. start is the offset after the bracket or colon that follows its name.
+func (m making) addClassOptions(s *source, start int, name, group string) {
+	inherit := func() {
+		for _, base := range word().FindAllString(s.code()[start:s.end(start, "\n")], -1) {
+			m.incomplete = m.incomplete || base == name // it extends another module's class of the same name
+			m.define(base, group)
+		}
+	}
+	if m.maker.places { // arguments by position begin with those of the bases
+		inherit()
+	}
+	class := s.part(start, start+outside().FindStringIndex(s.code()[start:])[0])
+	if m.methods {
+		m.functions(class, true)
+	}
+	var fields []field
+	indent := ""
+	for _, at := range typed().FindAllStringSubmatchIndex(class.code(), -1) {
+		indent = cmp.Or(indent, class.code()[at[2]:at[3]])
+		if indent == class.code()[at[2]:at[3]] {
+			fields = append(fields, class.field(at[3], class.end(at[3], "\n")))
+		}
+	}
+	m.parameters(class, fields, group, "")
+	for _, at := range headed().FindAllStringSubmatchIndex(class.code(), -1) {
+		if len(m.roots) > 0 && class.code()[at[6]:at[7]] == "__init__" {
+			m.parameters(class, class.list(at[1]), group, "")
+		}
+	}
+	if !m.maker.places { // the first default counts
+		inherit()
+	}
 }
 
 // functions makes subcommands of the functions of a file, or of the methods of a class.

@@ -9,20 +9,28 @@ import (
 	"swath/sweeps"
 )
 
-// Named returns the command that all trials on a machine share, as [Common] does, for whoever shows the command lines
-// of trials without the program. If the program takes its parameters in forms of its own, ${args} is replaced by the
-// parameters' macros in these forms.
+// A trial's record has its command with macros in place of its values, such as train.py --lr ${lr}, so that trials share one string.
+// The command line can be rebuilt from it on a machine that does not have the program's source.
+
+// Named returns the command to record for a trial. It is that of [Common], but ${args} is replaced by a macro for each parameter
+// if only the program's source shows how it expands.
 func Named(task *sweeps.Task, p sweeps.Params, v Values) (command []string) {
+	program := v.program()
 	names := slices.Sorted(maps.Keys(p))
 	common := Common(task, v)
-	own := !slices.Equal(v.program().args(common, p, names), (&Program{}).args(nil, p, names)) ||
-		slices.ContainsFunc(names, func(name string) bool { return artifact(p[name]) }) // perhaps a file with other parameters
+	standardArgs := (&Program{}).args(nil, p, names)
+	hasOwnSyntax := !slices.Equal(program.args(common, p, names), standardArgs)
+	// Such a value may be the copy of a config file, which has the other parameters.
+	namesArtifact := slices.ContainsFunc(names, func(name string) bool { return artifact(p[name]) })
+	if !hasOwnSyntax && !namesArtifact {
+		return common
+	}
 	for _, item := range common {
-		switch {
-		case own && item == "${args}":
-			command = v.program().follow(command, v.program().forms(common, p, names))
-		case own && item == "${args_rest}":
-			command = v.program().follow(command, v.program().forms(common, p, Rest(common, p)))
+		switch item {
+		case "${args}":
+			command = program.follow(command, program.forms(common, p, names))
+		case "${args_rest}":
+			command = program.follow(command, program.forms(common, p, Rest(common, p)))
 		default:
 			command = append(command, item)
 		}
@@ -38,38 +46,50 @@ func Expand(recorded []string, p sweeps.Params, v Values) ([]string, error) {
 	return Line(task, v.Names.Params(given), v)
 }
 
-// Exact returns a command that [Expand] turns into ran. Macros cannot express every form in which a program takes a value, so the
-// words that named gets wrong are recorded as they ran. The other macros stay, so that most trials share one record.
-func Exact(named, ran []string, p sweeps.Params, v Values) []string {
-	gives := func(command []string) bool {
+// Exact returns a command that [Expand] turns into the actual command line. Macros cannot express every form in which a program takes
+// a value, so the words that the template gets wrong are recorded literally. The other macros stay, so that most trials share one record.
+func Exact(template, actual []string, p sweeps.Params, v Values) []string {
+	expandsToActual := func(command []string) bool {
 		line, err := Expand(command, p, v)
-		return err == nil && slices.Equal(line, ran)
+		return err == nil && slices.Equal(line, actual)
 	}
-	if gives(named) {
-		return named
+	if expandsToActual(template) {
+		return template
 	}
-	literal := slices.Clone(ran)
+	literal := slices.Clone(actual)
 	for i, word := range literal {
-		if _, is := Macro(word); is && word != v.ParamsFile {
-			literal[i] = "$" + word
+		if _, isMacro := Macro(word); isMacro && word != v.ParamsFile {
+			literal[i] = "$" + word // escapes it
 		}
 	}
 	var mixed []string
-	for i := 0; i < len(ran); {
-		item, n := literal[i], 1
-		for _, candidate := range named {
-			words, _ := Expand([]string{candidate}, p, v) // an item that fails gives no words
-			if len(words) > 0 && len(words) <= len(ran)-i && slices.Equal(words, ran[i:i+len(words)]) {
-				item, n = candidate, len(words)
-				break
-			}
+	for i := 0; i < len(actual); {
+		item, length := itemForPrefix(template, actual[i:], p, v)
+		if length == 0 {
+			item, length = literal[i], 1
 		}
-		mixed, i = append(mixed, item), i+n
+		mixed = append(mixed, item)
+		i += length
 	}
-	if gives(mixed) {
+	if expandsToActual(mixed) {
 		return mixed
 	}
 	return literal
+}
+
+// itemForPrefix returns the first item of a template that expands to a prefix of words, and the length of that prefix; 0 if none does.
+func itemForPrefix(template, words []string, p sweeps.Params, v Values) (item string, length int) {
+	for _, item := range template {
+		prefix, _ := Expand([]string{item}, p, v) // an item that fails gives no words
+		if len(prefix) > 0 && hasPrefixWords(words, prefix) {
+			return item, len(prefix)
+		}
+	}
+	return "", 0
+}
+
+func hasPrefixWords(words, prefix []string) bool {
+	return len(prefix) <= len(words) && slices.Equal(words[:len(prefix)], prefix)
 }
 
 // VariableMacros is [Values.Variables] with macros in place of the values.
@@ -81,7 +101,7 @@ func (v Values) VariableMacros(items []string, p sweeps.Params) []string {
 	return v.Variables(items, macros)
 }
 
-// forms returns the words of args with macros for the values. common has the words before them.
+// forms returns the words of ${args} with a macro for each value. common has the words before them.
 func (p *Program) forms(common []string, params sweeps.Params, names []string) []string {
 	symbols := sweeps.Params{}
 	for name, v := range params {
@@ -89,27 +109,34 @@ func (p *Program) forms(common []string, params sweeps.Params, names []string) [
 	}
 	words := p.args(common, symbols, names)
 	for i, word := range words {
-		words[i] = strings.NewReplacer("'${", "${", "}'", "}").Replace(word) // Hydra's quotes
+		words[i] = strings.NewReplacer("'${", "${", "}'", "}").Replace(word) // removes the quotes that were added for Hydra
 	}
 	sub := cmp.Or(p.Names(common), p.Subcommand(names))
-	for _, name := range names { // the form of a flag shows only if it is given
-		if _, isBool := params[name].(bool); !isBool {
-			continue
+	for _, name := range names {
+		if _, isBool := params[name].(bool); isBool {
+			words = p.withSwitchMacro(words, name, sub)
 		}
-		pass := func(v any) []string { return p.pass(sweeps.Params{name: v}, []string{name}, sub) }
-		shape := pass(symbols[name])
-		on := pass(true)
-		off := pass(false)
-		isFlag := len(on) == 0 || len(off) == 0 || !strings.Contains(on[0], p.print(true)) || !strings.Contains(off[0], p.print(false))
-		for i := range words {
-			if isFlag && i+len(shape) <= len(words) && slices.Equal(words[i:i+len(shape)], shape) {
-				flag := "${" + name + ":+" + strings.Join(on, " ") + "}"
-				if len(off) > 0 {
-					flag = "${" + name + "?" + strings.Join(on, " ") + ":" + off[0] + "}"
-				}
-				words = slices.Replace(words, i, i+len(shape), flag)
-				break
-			}
+	}
+	return words
+}
+
+// withSwitchMacro corrects the words of a Boolean parameter whose option takes no value. --gpu=${gpu} becomes ${gpu:+--gpu}, or
+// ${gpu?--gpu:--cpu} if there is an option for false.
+func (p *Program) withSwitchMacro(words []string, name, subcommand string) []string {
+	wordsFor := func(value any) []string { return p.pass(sweeps.Params{name: value}, []string{name}, subcommand) }
+	on, off := wordsFor(true), wordsFor(false)
+	takesValue := len(on) > 0 && len(off) > 0 && strings.Contains(on[0], p.print(true)) && strings.Contains(off[0], p.print(false))
+	if takesValue {
+		return words
+	}
+	macro := "${" + name + ":+" + strings.Join(on, " ") + "}"
+	if len(off) > 0 {
+		macro = "${" + name + "?" + strings.Join(on, " ") + ":" + off[0] + "}"
+	}
+	withValue := wordsFor("${" + name + "}")
+	for i := range words {
+		if hasPrefixWords(words[i:], withValue) {
+			return slices.Replace(words, i, i+len(withValue), macro)
 		}
 	}
 	return words

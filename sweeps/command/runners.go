@@ -1,33 +1,36 @@
 package command
 
 import (
+	"cmp"
 	"strings"
 
 	"swath/internal/lazyregexp"
 )
 
-// This file knows Makefiles, whose parameters set variables.
+// A Makefile takes its parameters as variables: make LR=0.1.
 
-var makeVariable = lazyregexp.New(`(?m)^[ \t]*(?:export )?(\w+)[ \t]*[:?+]?=|\$[({](\w+)[)}]|^[ \t]*ifn?def[ \t]+(\w+)`)
+var (
+	// makeVariable matches a variable that is assigned (LR ?= 0.1), used ($(LR)) or tested (ifdef LR). Each form has a group for the name.
+	makeVariable = lazyregexp.New(`(?m)^[ \t]*(?:export )?(\w+)[ \t]*[:?+]?=|\$[({](\w+)[)}]|^[ \t]*ifn?def[ \t]+(\w+)`)
+	// including matches an include directive.
+	including = lazyregexp.New(`(?m)^[ \t]*[-s]?include[ \t]`)
+)
 
-// including matches the line by which a Makefile has another one read, whose name may depend on variables.
-var including = lazyregexp.New(`(?m)^[ \t]*[-s]?include[ \t]`)
-
-// make reads the variables of a Makefile. make ignores any other that it is given.
+// make fills in the program from a Makefile, and returns it.
 func (p *Program) make(text []byte) *Program {
-	p.style, p.deaf, p.variables = key, !including().Match(text), map[string]string{}
-	for _, m := range makeVariable().FindAllSubmatch(text, -1) {
-		name := string(m[1]) + string(m[2]) + string(m[3])
+	p.style = key
+	// GNU make ignores a variable that no Makefile names. Included files are not read here, so they may name any variable.
+	p.deaf = !including().Match(text)
+	p.variables = map[string]string{}
+	for _, match := range makeVariable().FindAllStringSubmatch(string(text), -1) {
+		name := cmp.Or(match[1:]...)
 		p.variables[strings.ToLower(name)] = name
 	}
 	p.defaults(&source{text: string(text)})
 	return p
 }
 
-// spelt returns the name of a program's variable as the program writes it.
+// spelt returns the name of a parameter as the program spells its variable, such as LR for lr.
 func (p *Program) spelt(name string) string {
-	if variable := p.variables[strings.ToLower(name)]; variable != "" {
-		return variable
-	}
-	return name
+	return cmp.Or(p.variables[strings.ToLower(name)], name)
 }
