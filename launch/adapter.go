@@ -65,7 +65,7 @@ func AwaitOrphaned(ctx context.Context) bool {
 	for supervisor := 0; is; {
 		// Until the job has a record, its parent may be the adapter's submit command, which is about to exit.
 		if supervisor == 0 {
-			if _, err := os.Stat(job + ".json"); err == nil {
+			if fileio.Exists(job + ".json") {
 				supervisor = os.Getppid()
 			}
 		} else if os.Getppid() != supervisor {
@@ -222,8 +222,7 @@ func (a Adapter) Cancel(ctx context.Context, name string) error {
 // Result implements [Queue]. The contract has no command for it, so the outcome is unknown, and the caller judges by whether the
 // worker connected. The job's output only supplies the messages.
 func (a Adapter) Result(_ context.Context, name string) Result {
-	_, err := os.Stat(a.readyFile(name))
-	r := Result{Failed: true, Forgotten: true, Connected: err == nil}
+	r := Result{Failed: true, Forgotten: true, Connected: fileio.Exists(a.readyFile(name))}
 	text, _ := os.ReadFile(a.logFile(name)) // a job that did not start has none
 	if len(text) == 0 {
 		r.Message = fmt.Sprintf("%s does not list it, and it wrote nothing to %s", filepath.Base(a.Program), a.logFile(name))

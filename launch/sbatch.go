@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -49,10 +50,7 @@ func (s Slurm) argument(o sbatchOption) (value string) {
 
 // option returns the value that sbatch uses for an option: the user's argument, or else the variable.
 func (s Slurm) option(o sbatchOption) string {
-	if v := s.argument(o); v != "" {
-		return v
-	}
-	return os.Getenv(o.variable)
+	return cmp.Or(s.argument(o), os.Getenv(o.variable))
 }
 
 func (s Slurm) hasAny(options []sbatchOption) bool {

@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+
+	"swath/internal/fileio"
 )
 
 // jobVariables are set inside the jobs of Slurm, PBS, LSF, Grid Engine, Ray and Kubernetes.
@@ -20,7 +22,6 @@ func IsJobScratch(home string, getenv func(string) string) bool {
 	}
 	inJob := slices.ContainsFunc(jobVariables, func(name string) bool { return getenv(name) != "" }) || launchedHome.MatchString(filepath.Base(home))
 	return inJob && slices.ContainsFunc([]string{getenv("SLURM_TMPDIR"), getenv("TMPDIR"), "/tmp"}, func(dir string) bool {
-		rel, err := filepath.Rel(dir, home)
-		return dir != "" && err == nil && filepath.IsLocal(rel)
+		return dir != "" && fileio.Contains(dir, home)
 	})
 }

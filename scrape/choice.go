@@ -294,7 +294,7 @@ func (c *Choice) point(s *Source, v *Value, anew bool) protocol.Point {
 }
 
 // announcing are the words of lines that repeat a value to say what follows from it.
-var announcing = map[string]bool{"best": true, "improved": true, "improvement": true, "save": true, "saved": true, "saving": true, "checkpoint": true}
+var announcing = setOf("best improved improvement save saved saving checkpoint")
 
 func announces(line string) bool {
 	if len(line) > maxRow { // a dump of many values, which would be searched again for each of them

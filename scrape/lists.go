@@ -177,7 +177,7 @@ func (s *Scanner) phasesBeside(line string, p place) []besidePhase {
 }
 
 // beside are words that may stand between a number and its phase.
-var beside = map[string]bool{"on": true, "the": true, "set": true, "data": true, "split": true, "for": true, "and": true, "in": true}
+var beside = setOf("on the set data split for and in")
 
 // element matches a number in a list, perhaps as np.float64(0.3).
 const element = `(?:[\w.]+\()?(?:[-+]?\.?\d[\d.]*(?:[eE][-+]?\d+)?|nan|NaN|-?inf)\)?`

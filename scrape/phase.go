@@ -147,20 +147,18 @@ func lastName(s string) string {
 }
 
 // fillers are words that may stand before a metric's name without changing its meaning.
-var fillers = map[string]bool{
-	"info": true, "debug": true, "warning": true, "error": true, "root": true, "main": true, "step": true, "epoch": true, "iter": true, "episode": true,
-	"and": true, "with": true, "a": true, "an": true, "the": true, "final": true, "current": true, "result": true, "results": true, "metrics": true,
-	"set": true, "data": true, "split": true, "got": true, "has": true, "score": true, "now": true, "s": true, "ms": true, "it": true, "am": true, "pm": true,
-}
+var fillers = setOf("info debug warning error root main step epoch iter episode " +
+	"and with a an the final current result results metrics " +
+	"set data split got has score now s ms it am pm")
 
 // means are words for a value over several others.
-var means = map[string]bool{"mean": true, "average": true, "avg": true, "overall": true, "total": true, "all": true}
+var means = setOf("mean average avg overall total all")
 
 // quantifiers are words that stand before of and a metric's name without changing its meaning.
-var quantifiers = map[string]bool{"number": true, "count": true, "amount": true, "sum": true}
+var quantifiers = setOf("number count amount sum")
 
 // initial are words for a value before the training.
-var initial = map[string]bool{"init": true, "initial": true}
+var initial = setOf("init initial")
 
 // best labels the best of several values, such as those so far, and optimal the result of a solver.
 const best, optimal = "best", "optimal"

@@ -79,9 +79,7 @@ func (s *Scanner) withoutPrefix(line string) string {
 }
 
 // inputs are the last words of titles above what a program works on. No results follow "eval example:".
-var inputs = map[string]bool{
-	"example": true, "sample": true, "prompt": true, "config": true, "configuration": true, "args": true, "arguments": true, "parameters": true,
-}
+var inputs = setOf("example sample prompt config configuration args arguments parameters")
 
 // titledAgain notes that only the current title makes a value the metric's, as "Validation:" makes loss val_loss. It reports whether
 // the title did so before. An evaluation prints its title each time, so further values are probably those of the training.
@@ -112,11 +110,8 @@ func endsInColon(line []byte) bool {
 func titleOn(line string) string { return strings.Trim(line, titleFrame+"{ :.$'\"") }
 
 // isMetric reports whether a text is the name of a metric that is looked for.
-func (s *Scanner) isMetric(text string) bool { return s.metricOf(text) >= 0 }
-
-// metricOf returns the index of the metric whose name a text is; -1 if there is none.
-func (s *Scanner) metricOf(text string) int {
-	return slices.IndexFunc(s.names, func(n name) bool { return n.kindUnder(text) != 0 })
+func (s *Scanner) isMetric(text string) bool {
+	return slices.ContainsFunc(s.names, func(n name) bool { return n.kindUnder(text) != 0 })
 }
 
 // behindIndex returns a text without the index that R prints before a value: [1] 0.9.

@@ -152,7 +152,7 @@ func (f *Folder) follow(file string, e Entry, above []fs.FileInfo) error {
 			return fmt.Errorf("the link %s points to a directory that contains it; hint: remove it", file)
 		}
 	}
-	return f.add(to, e.Path, info, append(above[:len(above):len(above)], info))
+	return f.add(to, e.Path, info, append(slices.Clip(above), info))
 }
 
 // Size is how many bytes the files have together.

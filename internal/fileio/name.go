@@ -1,7 +1,6 @@
 package fileio
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 )
@@ -18,10 +17,8 @@ func Name(of string) string {
 
 // Existing returns the directory, or its closest parent that exists.
 func Existing(dir string) string {
-	for {
-		if _, err := os.Stat(dir); err == nil || filepath.Dir(dir) == dir {
-			return dir
-		}
+	for !Exists(dir) && filepath.Dir(dir) != dir {
 		dir = filepath.Dir(dir)
 	}
+	return dir
 }

@@ -3,7 +3,6 @@ package suggest
 
 import (
 	"slices"
-	"sort"
 	"strings"
 	"unicode/utf8"
 
@@ -44,9 +43,7 @@ func Nearest(word string, candidates []string) string {
 func Closest(word string, candidates []string) string {
 	typed := strings.ToLower(norm.NFKC.String(word)) // NFKC turns the full-width letters of some keyboards into ordinary ones
 	best, bestDistance := "", 1+max(1, utf8.RuneCountInString(typed)/3)
-	sorted := append([]string(nil), candidates...)
-	sort.Strings(sorted)
-	for _, c := range sorted {
+	for _, c := range slices.Sorted(slices.Values(candidates)) {
 		if d := EditDistance(typed, strings.ToLower(c)); d < bestDistance {
 			best, bestDistance = c, d
 		}

@@ -191,10 +191,7 @@ func (b *Builder) metric(name string) int {
 // Add adds a trial's record.
 func (b *Builder) Add(t *sweeps.Trial) {
 	b.Row(t.Index, []byte(t.ID))
-	worker, message := t.WorkerName, t.Outcome.Message
-	if worker == "" {
-		worker = string(t.Worker)
-	}
+	worker, message := cmp.Or(t.WorkerName, string(t.Worker)), t.Outcome.Message
 	if t.Outcome.Class == sweeps.ClassStopped {
 		message = "" // it says why the trial was stopped early, which is no error
 	}

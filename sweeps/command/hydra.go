@@ -4,7 +4,6 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 
 	"swath/internal/lazyregexp"
 )
@@ -33,16 +32,10 @@ func hydraText(s string) string {
 	return "'" + atEnd().ReplaceAllString(beforeQuote().ReplaceAllString(s, `$1$1\'`), `$1$1`) + "'"
 }
 
-func hydraValue(v any) string {
-	var b strings.Builder
-	hydraStyle.write(&b, v)
-	return b.String()
-}
-
 // dotted writes a parameter as NAME=VALUE, and each parameter of a group as GROUP.NAME=VALUE.
-func dotted(name string, v any, value func(any) string) (words []string) {
+func dotted(name string, v any) (words []string) {
 	for name, v := range leaves(name, v) {
-		words = append(words, name+"="+value(v))
+		words = append(words, name+"="+hydraStyle.format(v))
 	}
 	return words
 }

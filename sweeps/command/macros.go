@@ -39,10 +39,10 @@ var macros = map[string]func(name string, value any) []string{
 		return []string{"--" + k + "=" + Python(v)}
 	},
 	"args_append_hydra": func(k string, v any) []string {
-		return dotted("+"+k, v, hydraValue)
+		return dotted("+"+k, v)
 	},
 	"args_override_hydra": func(k string, v any) []string {
-		return dotted("++"+k, v, hydraValue)
+		return dotted("++"+k, v)
 	},
 }
 

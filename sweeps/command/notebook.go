@@ -199,10 +199,8 @@ func (p *Program) NotebookCopy(task *sweeps.Task, params sweeps.Params) (name st
 		if len(all) == 0 || n.injectable(all[n.defaultOf(all)]) {
 			continue
 		}
-		var literal strings.Builder
-		pythonLiteral.write(&literal, params[name])
 		for _, b := range all[:n.defaultOf(all)+1] {
-			b.value = literal.String()
+			b.value = pythonLiteral.format(params[name])
 			inserts = append(inserts, b)
 		}
 		delete(rest, name)

@@ -22,16 +22,12 @@ func Python(v any) string {
 	if s, ok := v.(string); ok {
 		return s
 	}
-	var b strings.Builder
-	pythonLiteral.write(&b, v)
-	return b.String()
+	return pythonLiteral.format(v)
 }
 
 // pyJSON prints v as Python's json.dumps(v).
 func pyJSON(v any) string {
-	var b strings.Builder
-	pythonJSON.write(&b, v)
-	return b.String()
+	return pythonJSON.format(v)
 }
 
 // pyStyle is a way of printing nested values; both put a space after colon and comma.
@@ -44,6 +40,12 @@ var (
 	pythonLiteral = pyStyle{"None", "True", "False", pyQuote}
 	pythonJSON    = pyStyle{"null", "true", "false", asciiJSON}
 )
+
+func (st pyStyle) format(v any) string {
+	var b strings.Builder
+	st.write(&b, v)
+	return b.String()
+}
 
 func (st pyStyle) write(b *strings.Builder, v any) {
 	switch v := v.(type) {

@@ -2,7 +2,6 @@ package command
 
 import (
 	"bytes"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -101,8 +100,8 @@ func (p *Program) byPosition(text string) (reads bool) {
 			names[i] = m[1]
 		}
 	}
-	isShell := slices.ContainsFunc(p.runner, func(word string) bool { return slices.Contains(shells, path.Base(word)) })
-	if text := columns().ReplaceAllString(text, ""); isShell && numbered().MatchString(text) && !function().MatchString(text) {
+	isShellScript := slices.ContainsFunc(p.runner, isShell)
+	if text := columns().ReplaceAllString(text, ""); isShellScript && numbered().MatchString(text) && !function().MatchString(text) {
 		for _, m := range passedOn().FindAllStringSubmatch(text, -1) {
 			if i := m[3][0] - '0'; names[i] == "" {
 				names[i] = m[1] + m[2]

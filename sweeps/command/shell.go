@@ -16,14 +16,14 @@ import (
 // shells are programs that replace ${name} themselves in the script that follows -c.
 var shells = []string{"sh", "bash", "dash", "ash", "zsh", "ksh", "fish"}
 
+func isShell(program string) bool { return slices.Contains(shells, path.Base(program)) }
+
 var scriptFlag = regexp.MustCompile(`^-[a-z]*c$`)
 
 // IsScript reports whether an item of a command is the script of a shell. Macros of names are not replaced there,
 // because the shell may have variables by these names.
 func IsScript(command []string, i int) bool {
-	return i > 0 && scriptFlag.MatchString(command[i-1]) && slices.ContainsFunc(command[:i-1], func(item string) bool {
-		return slices.Contains(shells, path.Base(item))
-	})
+	return i > 0 && scriptFlag.MatchString(command[i-1]) && slices.ContainsFunc(command[:i-1], isShell)
 }
 
 var (
@@ -66,7 +66,7 @@ func Receiver(items []string) []string {
 // Calls returns the words of the commands that a shell's script or a Makefile runs; nil for any other file.
 func Calls(f Source) []string {
 	p := &Program{}
-	if p.startedBy(f); !slices.ContainsFunc(p.runner, func(word string) bool { return word == "make" || slices.Contains(shells, path.Base(word)) }) {
+	if p.startedBy(f); !slices.ContainsFunc(p.runner, func(word string) bool { return word == "make" || isShell(word) }) {
 		return nil
 	}
 	return slices.Concat(commandsOf(string(f.Text))...)
