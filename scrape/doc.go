@@ -11,7 +11,7 @@
 // # How output is read
 //
 // A [Parser] follows a file line by line, and its [Scanner] finds the values on each line. Each layout has its own source file:
-// table.go, text.go (a number after the metric's name), lists.go (several numbers for one name), bar.go, title.go and pattern.go.
+// table.go, text.go (a number after the metric's name), lists.go (several numbers for one name), progressbar.go, title.go and pattern.go.
 // In a table (row.go), a JSON document (document.go) or a run of records (record.go), a number has a path, and a name selects
 // among paths (path.go).
 // Three files classify a number: phase.go by data split, subject.go by what it describes, and unit.go by unit. The scanner keeps
@@ -23,7 +23,7 @@
 // first. Package objective reconsiders the choice once several trials have ended, using all of their output.
 //
 // A curve ends with its training, and later values get other names (final.go, stage.go). An attempt that resumes inherits the points and
-// the readers' [Memory], but not the value of a final evaluation (closing.go).
+// the readers' [Memory], but not the value of a final evaluation (closingpoint.go).
 //
 // [Survey] finds the metrics that have no rule in a whole output, from a sample of its lines. A [Sampler] keeps the lines
 // that a survey needs when a log is shortened.

@@ -23,7 +23,7 @@
 //   - Users see a reading as a fragment of its line; see [sweeps.LinePattern]. A reading is shown only if that fragment selects
 //     the same best trial, and beside a curve only if it selects the same values.
 //   - A recorded curve is the first candidate, and keeps its winner. Single values beside it, such as a test score, are none (curve.go).
-//   - If no other number is a candidate, but the recorded values may not be one curve, the user chooses the last or the best (last.go).
+//   - If no other number is a candidate, but the recorded values may not be one curve, the user chooses the last or the best (lastorbest.go).
 //   - There is one table of signs with fitted weights, and no rule for a single program. A new program adds its output to
 //     testdata. A new sign must correct the readings of five programs.
 package objective
