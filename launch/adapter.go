@@ -41,8 +41,8 @@ func (a Adapter) logFile(name string) string    { return filepath.Join(a.Dir, na
 func (a Adapter) readyFile(name string) string  { return filepath.Join(a.Dir, name+".ready") }
 func (a Adapter) envFile(name string) string    { return filepath.Join(a.Dir, name+".env") }
 
-// forget removes the files that only a live job needs.
-func (a Adapter) forget(name string) {
+// removeJobFiles removes the files that only a live job needs.
+func (a Adapter) removeJobFiles(name string) {
 	if err := os.Remove(a.envFile(name)); err == nil || errors.Is(err, os.ErrNotExist) {
 		_ = os.Remove(a.recordFile(name)) // while the record exists, Jobs tries again
 	}
@@ -86,15 +86,15 @@ const adapterTimeout = 5 * time.Minute
 func (a Adapter) run(ctx context.Context, env []string, stdin string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, adapterTimeout)
 	defer cancel()
-	out, err := call(ctx, env, []byte(stdin), append([]string{a.Program}, args...)...)
+	out, err := runTool(ctx, env, []byte(stdin), append([]string{a.Program}, args...)...)
 	if err != nil {
 		return "", fmt.Errorf("%s %s failed: %w", filepath.Base(a.Program), args[0], err)
 	}
 	return string(out), nil
 }
 
-// job returns the variables and the script for the adapter's submit command. Neither has secrets, because schedulers show them to other users.
-func (a Adapter) job(name string, n Need) (env []string, text string) {
+// jobScript returns the variables and the script for the adapter's submit command. Neither has secrets, because schedulers show them to other users.
+func (a Adapter) jobScript(name string, n Need) (env []string, text string) {
 	n = n.withCPUs(a.Slots)
 	limit := a.Time
 	stop := n.stopTime(a.Grace)
@@ -107,8 +107,8 @@ func (a Adapter) job(name string, n Need) (env []string, text string) {
 	if limit > 0 {
 		worker = append(worker, "--time-left", left.String())
 	}
-	text = fmt.Sprintf("#!/bin/sh\nexec >>%s 2>&1\n. %s || exit\n", quote(a.logFile(name)), quote(a.envFile(name)))
-	text += "export " + readyVariable + "=" + quote(a.readyFile(name)) + "\n"
+	text = fmt.Sprintf("#!/bin/sh\nexec >>%s 2>&1\n. %s || exit\n", shellQuote(a.logFile(name)), shellQuote(a.envFile(name)))
+	text += "export " + readyVariable + "=" + shellQuote(a.readyFile(name)) + "\n"
 	return []string{
 		"JOB_NAME=" + name, "JOB_CPUS=" + strconv.Itoa(n.CPUs), fmt.Sprint("JOB_MEMORY_MIB=", n.mebibytes()), "JOB_GPUS=" + strconv.Itoa(n.GPUs),
 		"JOB_SECONDS=" + strconv.Itoa(int(limit.Seconds())), "JOB_GRACE_SECONDS=" + strconv.Itoa(int(stop.Seconds())),
@@ -123,7 +123,7 @@ func (a Adapter) Template() string {
 
 // Describe implements [Queue].
 func (a Adapter) Describe(_ context.Context, n Need) (string, error) {
-	env, text := a.job(exampleJobName, n)
+	env, text := a.jobScript(exampleJobName, n)
 	return shellWords(slices.Concat(env, []string{a.Program, "submit"}, a.Args)) + " <<'END'\n" + text + "END\n", nil
 }
 
@@ -135,15 +135,15 @@ func (a Adapter) Submit(ctx context.Context, n Need, join string) (_ string, err
 	}
 	defer func() {
 		if err != nil {
-			a.forget(name)
+			a.removeJobFiles(name)
 		}
 	}()
-	env, text := a.job(name, n)
+	env, text := a.jobScript(name, n)
 	out, err := a.run(ctx, env, text, append([]string{"submit"}, a.Args...)...)
 	if err != nil {
 		return "", err
 	}
-	id := strings.Fields(last(strings.Split(out, "\n"))) // sites print notices before it
+	id := strings.Fields(lastNonblankLine(strings.Split(out, "\n"))) // sites print notices before it
 	if len(id) != 1 {
 		return "", fmt.Errorf("%s submit printed %.200q instead of a job ID\nhint: print only the ID on the last line; the job may have been submitted",
 			filepath.Base(a.Program), strings.TrimSpace(out))
@@ -155,8 +155,8 @@ func (a Adapter) Submit(ctx context.Context, n Need, join string) (_ string, err
 	return name, nil
 }
 
-// list returns the words after each ID in the output of the adapter's list command.
-func (a Adapter) list(ctx context.Context) (map[string][]string, error) {
+// listJobs returns the words after each ID in the output of the adapter's list command.
+func (a Adapter) listJobs(ctx context.Context) (map[string][]string, error) {
 	out, err := a.run(ctx, nil, "", "list")
 	listed := map[string][]string{}
 	for line := range strings.Lines(out) {
@@ -174,7 +174,7 @@ func (a Adapter) Jobs(ctx context.Context) (jobs []Job, err error) {
 	if err != nil {
 		return nil, err
 	}
-	listed, err := a.list(ctx)
+	listed, err := a.listJobs(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +187,7 @@ func (a Adapter) Jobs(ctx context.Context) (jobs []Job, err error) {
 		}
 		words, alive := listed[record.ID]
 		if !alive {
-			a.forget(name)
+			a.removeJobFiles(name)
 			continue
 		}
 		if len(words) == 0 || !slices.Contains([]State{Waiting, Stuck, Running}, State(words[0])) {
@@ -211,11 +211,11 @@ func (a Adapter) Cancel(ctx context.Context, name string) error {
 	}
 	if _, err := a.run(ctx, nil, "", "cancel", record.ID); err != nil {
 		// Schedulers refuse to cancel a job that has just ended.
-		if listed, listErr := a.list(ctx); listErr != nil || listed[record.ID] != nil {
+		if listed, listErr := a.listJobs(ctx); listErr != nil || listed[record.ID] != nil {
 			return err
 		}
 	}
-	a.forget(name)
+	a.removeJobFiles(name)
 	return nil
 }
 

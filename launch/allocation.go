@@ -23,11 +23,11 @@ func AllocationEnd(ctx context.Context, now time.Time) time.Time {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	out, err := callWith(ctx, slurmEnviron(), nil, "squeue", "--noheader", "--jobs="+job, "--format=%L") // the time that is left
+	out, err := runToolWithEnv(ctx, slurmEnviron(), nil, "squeue", "--noheader", "--jobs="+job, "--format=%L") // the time that is left
 	if err != nil {
 		return time.Time{}
 	}
-	left, ok := slurmTime(strings.TrimSpace(string(out)))
+	left, ok := parseSlurmTime(strings.TrimSpace(string(out)))
 	if !ok {
 		return time.Time{}
 	}
@@ -42,8 +42,8 @@ func AllocationLength(end, now time.Time) time.Duration {
 	return end.Sub(now)
 }
 
-// slurmTime reads a length of time as Slurm prints it: 1-02:03:04, 2:03:04 or 3:04. There is none for UNLIMITED.
-func slurmTime(text string) (time.Duration, bool) {
+// parseSlurmTime reads a length of time as Slurm prints it: 1-02:03:04, 2:03:04 or 3:04. There is none for UNLIMITED.
+func parseSlurmTime(text string) (time.Duration, bool) {
 	days, clock, hasDays := strings.Cut(text, "-")
 	if !hasDays {
 		days, clock = "0", text

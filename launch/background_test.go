@@ -51,7 +51,7 @@ func TestAnotherMachinesProcess(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f, err := os.Create(b.record())
+		f, err := os.Create(b.recordPath())
 		if err == nil {
 			_, err = f.Write(text)
 		}

@@ -24,10 +24,10 @@ func environScript(environ []string, join string) string {
 		switch name, value, _ := strings.Cut(variable, "="); {
 		case !shellName().MatchString(name) || localVariable().MatchString(name):
 		case searchPath().MatchString(name) && value != "":
-			fmt.Fprintf(&text, "export %[1]s=%[2]s\"${%[1]s:+:$%[1]s}\"\n", name, quote(value))
+			fmt.Fprintf(&text, "export %[1]s=%[2]s\"${%[1]s:+:$%[1]s}\"\n", name, shellQuote(value))
 		default:
-			fmt.Fprintf(&text, "[ \"${%[1]s+set}\" ] || export %[1]s=%[2]s\n", name, quote(value))
+			fmt.Fprintf(&text, "[ \"${%[1]s+set}\" ] || export %[1]s=%[2]s\n", name, shellQuote(value))
 		}
 	}
-	return text.String() + "export SWATH_JOIN=" + quote(join) + "\n"
+	return text.String() + "export SWATH_JOIN=" + shellQuote(join) + "\n"
 }

@@ -35,16 +35,16 @@ type Machine struct {
 // The script must contain no single quote, and its statements are joined into one line.
 var inspectScript = strings.Join([]string{
 	`read -r loader`,
-	`echo "` + mark + `system $(uname -s) $(uname -m)"`,
-	`echo "` + mark + `home $HOME"`,
-	`echo "` + mark + `libc $(getconf GNU_LIBC_VERSION 2>/dev/null || ldd --version 2>&1 | head -n 1)"`,
-	`test -z "$loader" || test -e "$loader" || echo ` + mark + `noloader`,
-	`test -d "${d%/*}/" || { echo ` + mark + `noparent; exit 0; }`,
+	`echo "` + outputMark + `system $(uname -s) $(uname -m)"`,
+	`echo "` + outputMark + `home $HOME"`,
+	`echo "` + outputMark + `libc $(getconf GNU_LIBC_VERSION 2>/dev/null || ldd --version 2>&1 | head -n 1)"`,
+	`test -z "$loader" || test -e "$loader" || echo ` + outputMark + `noloader`,
+	`test -d "${d%/*}/" || { echo ` + outputMark + `noparent; exit 0; }`,
 	`umask 077`,
-	`if test -x "$f"; then echo ` + mark + `has; ` +
-		`elif mkdir -p "$d/bin" && touch "$t"; then echo exit > "$t"; chmod 700 "$t"; "$t" || echo ` + mark + `noexec; rm -f "$t"; ` +
-		`else echo ` + mark + `readonly; fi`,
-	`echo "` + mark + `disk $(df -Pk "$d/" | tail -n 1)"`,
+	`if test -x "$f"; then echo ` + outputMark + `has; ` +
+		`elif mkdir -p "$d/bin" && touch "$t"; then echo exit > "$t"; chmod 700 "$t"; "$t" || echo ` + outputMark + `noexec; rm -f "$t"; ` +
+		`else echo ` + outputMark + `readonly; fi`,
+	`echo "` + outputMark + `disk $(df -Pk "$d/" | tail -n 1)"`,
 }, "; ")
 
 // Inspect finds out what is needed to decide whether a binary can be copied to the host, and can run there.
@@ -56,8 +56,8 @@ func (s SSH) Inspect(ctx context.Context, p Program) (Machine, error) {
 	}
 	m := parseMachine(out)
 	if m.System == "" {
-		said := strings.TrimSpace(last(strings.Split(out, "\n")) + " " + message)
-		return m, fmt.Errorf("%w, and replied %q\nhint: use the host's direct SSH address instead of a proxy (on Runpod, \"SSH over exposed TCP\")", ErrNoCommands, said)
+		reply := strings.TrimSpace(lastNonblankLine(strings.Split(out, "\n")) + " " + message)
+		return m, fmt.Errorf("%w, and replied %q\nhint: use the host's direct SSH address instead of a proxy (on Runpod, \"SSH over exposed TCP\")", ErrNoCommands, reply)
 	}
 	return m, err
 }
@@ -66,12 +66,12 @@ func (s SSH) Inspect(ctx context.Context, p Program) (Machine, error) {
 func parseMachine(out string) Machine {
 	m := Machine{free: -1}
 	for line := range strings.Lines(out) {
-		_, text, _ := strings.Cut(strings.TrimRight(line, "\r\n"), mark)
+		_, text, _ := strings.Cut(strings.TrimRight(line, "\r\n"), outputMark)
 		key, value, _ := strings.Cut(text, " ")
 		words := strings.Fields(value)
 		switch {
 		case key == "system" && len(words) == 2:
-			m.System = system(words[0], words[1])
+			m.System = goPlatform(words[0], words[1])
 		case key == "home":
 			m.Home = value
 		case key == "libc" && len(words) == 2 && words[0] == "glibc":
@@ -105,15 +105,15 @@ func parseMachine(out string) Machine {
 	return m
 }
 
-// system turns uname's words into Go's.
-func system(name, processor string) string {
-	switch processor {
+// goPlatform turns uname's words into Go's.
+func goPlatform(name, arch string) string {
+	switch arch {
 	case "x86_64":
-		processor = "amd64"
+		arch = "amd64"
 	case "aarch64":
-		processor = "arm64"
+		arch = "arm64"
 	}
-	return strings.ToLower(name) + "/" + processor
+	return strings.ToLower(name) + "/" + arch
 }
 
 // CheckHome returns an error if the remote home cannot hold the binary, or cannot run it.

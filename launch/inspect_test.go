@@ -30,7 +30,7 @@ func TestProgramNeeds(t *testing.T) {
 		{static, "system Linux x86_64\nlibc musl libc (x86_64)", ""},
 		{static, "system Linux aarch64", "the host is linux/arm64, but swath is for linux/amd64"},
 	} {
-		err := c.p.CheckMachine(parseMachine(mark + strings.ReplaceAll(c.facts, "\n", "\n"+mark)))
+		err := c.p.CheckMachine(parseMachine(outputMark + strings.ReplaceAll(c.facts, "\n", "\n"+outputMark)))
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v on %q: got %v, want %q", c.p, c.facts, err, c.want)
 		}
@@ -79,7 +79,7 @@ func TestInspectAndCopy(t *testing.T) {
 	if m, err = s.Inspect(t.Context(), p); err != nil || !strings.Contains(errText(s.CheckHome(m, p)), "unmounted does not exist") {
 		t.Errorf("without the volume: %+v, %v", m, err)
 	}
-	full := parseMachine(mark + "disk my nas:/x 1000 999 1 100% /work space")
+	full := parseMachine(outputMark + "disk my nas:/x 1000 999 1 100% /work space")
 	if got := errText(s.CheckHome(full, p)); full.OnRootDisk || !strings.Contains(got, "free, but the swath binary needs") {
 		t.Errorf("on a full volume: %+v, %s", full, got)
 	}

@@ -32,8 +32,8 @@ const (
 	templateAnnotation = "swath-template"
 )
 
-// secret is the name of the Secret that holds the token. The token is not in the job, because more users can read jobs.
-func (k Kubernetes) secret() string { return "swath-" + k.Name }
+// secretName is the name of the Secret that holds the token. The token is not in the job, because more users can read jobs.
+func (k Kubernetes) secretName() string { return "swath-" + k.Name }
 
 // Template implements [Queue].
 func (k Kubernetes) Template() string { return Fingerprint(k.podSpec("", Need{}, false), k.GPU, k.Pod) }
@@ -67,7 +67,7 @@ func (k Kubernetes) Describe(_ context.Context, n Need) (string, error) {
 
 // Check has the API server validate a job without creating it, so that mistakes are reported before any trial waits for a worker.
 func (k Kubernetes) Check(ctx context.Context) error {
-	_, err := k.run(ctx, k.manifest("swath-"+k.Name+"-check", Need{}, false), "create", "--dry-run=server", "--filename=-")
+	_, err := k.runKubectl(ctx, k.manifest("swath-"+k.Name+"-check", Need{}, false), "create", "--dry-run=server", "--filename=-")
 	if err != nil && (strings.Contains(err.Error(), "denied") || strings.Contains(err.Error(), "quota")) {
 		return nil // admission rules may accept a real job, which has resources
 	}
@@ -78,28 +78,28 @@ func (k Kubernetes) Check(ctx context.Context) error {
 func (k Kubernetes) Submit(ctx context.Context, n Need, join string) (string, error) {
 	if join != "" { // the token changes over time
 		secret := object{
-			"apiVersion": "v1", "kind": "Secret", "metadata": object{"name": k.secret(), "labels": object{homeLabel: k.Name}},
+			"apiVersion": "v1", "kind": "Secret", "metadata": object{"name": k.secretName(), "labels": object{homeLabel: k.Name}},
 			"stringData": object{"join": join},
 		}
-		if _, err := k.run(ctx, secret, "apply", "--validate=false", "--filename=-"); err != nil {
+		if _, err := k.runKubectl(ctx, secret, "apply", "--validate=false", "--filename=-"); err != nil {
 			return "", fmt.Errorf("copy the workers' token to the cluster: %w", err)
 		}
 	}
 	id := "swath-" + k.Name + "-" + strings.ToLower(rand.Text()[:8])
-	_, err := k.run(ctx, k.manifest(id, n, join != ""), "create", "--filename=-")
+	_, err := k.runKubectl(ctx, k.manifest(id, n, join != ""), "create", "--filename=-")
 	return id, err
 }
 
 // Cancel implements [Queue].
 func (k Kubernetes) Cancel(ctx context.Context, id string) error {
-	_, err := k.run(ctx, nil, "delete", "job", id, "--ignore-not-found", "--wait=false")
+	_, err := k.runKubectl(ctx, nil, "delete", "job", id, "--ignore-not-found", "--wait=false")
 	return err
 }
 
 // Largest implements [Queue]. The cluster may add nodes of any size.
 func (k Kubernetes) Largest(context.Context) int64 { return 0 }
 
-func (k Kubernetes) run(ctx context.Context, input any, args ...string) ([]byte, error) {
+func (k Kubernetes) runKubectl(ctx context.Context, input any, args ...string) ([]byte, error) {
 	var stdin []byte
 	if input != nil {
 		var err error
@@ -109,12 +109,12 @@ func (k Kubernetes) run(ctx context.Context, input any, args ...string) ([]byte,
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute) // kubectl has no timeout by default
 	defer cancel()
-	return call(ctx, nil, stdin, slices.Concat([]string{"kubectl"}, args, k.Args)...)
+	return runTool(ctx, nil, stdin, slices.Concat([]string{"kubectl"}, args, k.Args)...)
 }
 
 // get decodes the output of kubectl get.
 func (k Kubernetes) get(ctx context.Context, into any, args ...string) error {
-	out, err := k.run(ctx, nil, slices.Concat([]string{"get"}, args, []string{"--output=json"})...)
+	out, err := k.runKubectl(ctx, nil, slices.Concat([]string{"get"}, args, []string{"--output=json"})...)
 	if err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func (k Kubernetes) Result(ctx context.Context, id string) Result {
 	case end != nil && end.Message != "": // such as a missing executable
 		return Result{Failed: true, Message: end.String()}
 	case end != nil:
-		out, _ := k.run(ctx, nil, "logs", pod.Metadata.Name, "--container="+end.container, "--tail=3") // the node may be gone
+		out, _ := k.runKubectl(ctx, nil, "logs", pod.Metadata.Name, "--container="+end.container, "--tail=3") // the node may be gone
 		return Result{Failed: true, Message: cmp.Or(lastError(string(out)), fmt.Sprintf("container %s exited with code %d", end.container, end.ExitCode))}
 	}
 	return Result{Failed: true, Message: failed.String()}

@@ -73,19 +73,19 @@ type Demand struct {
 	MayUseGPU bool
 }
 
-// call runs a command-line tool of a cluster, with env added to its environment, and returns its standard output. The
+// runTool runs a command-line tool of a cluster, with env added to its environment, and returns its standard output. The
 // error has the last lines of its standard error, because a general message often follows the reason.
-func call(ctx context.Context, env []string, stdin []byte, args ...string) ([]byte, error) {
-	return callWith(ctx, append(os.Environ(), env...), stdin, args...)
+func runTool(ctx context.Context, env []string, stdin []byte, args ...string) ([]byte, error) {
+	return runToolWithEnv(ctx, append(os.Environ(), env...), stdin, args...)
 }
 
-// callWith is call with a whole environment.
-func callWith(ctx context.Context, env []string, stdin []byte, args ...string) ([]byte, error) {
+// runToolWithEnv is call with a whole environment.
+func runToolWithEnv(ctx context.Context, env []string, stdin []byte, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Stdin = bytes.NewReader(stdin)
 	cmd.Env = env
-	var out, complaints bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &complaints
+	var out, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &stderr
 	err := cmd.Run()
 	if err == nil {
 		return out.Bytes(), nil
@@ -93,15 +93,15 @@ func callWith(ctx context.Context, env []string, stdin []byte, args ...string) (
 	if errors.Is(err, exec.ErrNotFound) {
 		return nil, fmt.Errorf("%s is not installed here\nhint: run this command on a machine from which you submit jobs", args[0])
 	}
-	const mostLines = 5
+	const maxLines = 5
 	var lines []string
-	for line := range strings.Lines(complaints.String()) {
+	for line := range strings.Lines(stderr.String()) {
 		if text := strings.TrimSpace(line); text != "" {
 			lines = append(lines, text)
 		}
 	}
 	if len(lines) > 0 {
-		return nil, errors.New(strings.Join(lines[max(0, len(lines)-mostLines):], "; "))
+		return nil, errors.New(strings.Join(lines[max(0, len(lines)-maxLines):], "; "))
 	}
 	return nil, fmt.Errorf("%s: %w", args[0], err)
 }

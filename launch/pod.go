@@ -107,12 +107,12 @@ func yamlToJSON(text []byte) ([]byte, error) {
 
 // containers returns a copy of the worker's container, which is the one named "worker" or else the first, and the other containers.
 func (p Pod) containers() (worker object, others []any) {
-	list := items(p.Spec, "containers")
+	list := listAt(p.Spec, "containers")
 	if len(list) == 0 {
 		return object{}, nil
 	}
-	i := max(0, index(list, "name", workerContainer))
-	return copyOf(list[i]), slices.Delete(slices.Clone(list), i, i+1)
+	i := max(0, indexByField(list, "name", workerContainer))
+	return copyObject(list[i]), slices.Delete(slices.Clone(list), i, i+1)
 }
 
 // HasGPUs reports whether the template itself gives the worker GPUs. resource is the name of the cluster's GPU resource.
@@ -125,10 +125,10 @@ func (p Pod) HasGPUs(resource string) bool {
 // with a claim for dynamic resource allocation (DRA), as a MIG slice, or from another vendor.
 func (p Pod) requestsGPUs(resource string) (named, other bool) {
 	worker, _ := p.containers()
-	resources := copyOf(worker["resources"])
-	other = len(items(resources, "claims")) > 0
+	resources := copyObject(worker["resources"])
+	other = len(listAt(resources, "claims")) > 0
 	for _, key := range []string{"limits", "requests"} {
-		for name, amount := range copyOf(resources[key]) {
+		for name, amount := range copyObject(resources[key]) {
 			switch {
 			case fmt.Sprint(amount) == "0":
 			case name == resource:
@@ -151,8 +151,8 @@ var (
 // selectsGPUs reports whether the template selects the worker's GPUs with variables, which bypass the scheduler.
 func (p Pod) selectsGPUs() bool {
 	worker, _ := p.containers()
-	env := items(worker, "env")
-	return index(env, "name", "NVIDIA_VISIBLE_DEVICES") >= 0 || index(env, "name", "SWATH_GPUS") >= 0
+	env := listAt(worker, "env")
+	return indexByField(env, "name", "NVIDIA_VISIBLE_DEVICES") >= 0 || indexByField(env, "name", "SWATH_GPUS") >= 0
 }
 
 // Overridden lists the fields of the template that the launcher replaces.
@@ -169,11 +169,11 @@ func (k Kubernetes) Overridden() (fields []string) {
 
 // podSpec returns the spec of the pod of a job.
 func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
-	pod := copyOf(k.Pod.Spec)
+	pod := copyObject(k.Pod.Spec)
 	worker, others := k.Pod.containers()
 	command := slices.Clone(k.Worker)
-	add := func(to object, key string, v object) { to[key] = append(slices.Clip(items(to, key)), v) }
-	mounted := func(path string) bool { return index(items(worker, "volumeMounts"), "mountPath", path) >= 0 }
+	add := func(to object, key string, v object) { to[key] = append(slices.Clip(listAt(to, key)), v) }
+	mounted := func(path string) bool { return indexByField(listAt(worker, "volumeMounts"), "mountPath", path) >= 0 }
 	mount := func(name, path string, emptyDir object) {
 		add(pod, "volumes", object{"name": name, "emptyDir": emptyDir})
 		add(worker, "volumeMounts", object{"name": name, "mountPath": path})
@@ -184,7 +184,7 @@ func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
 	if n.GPUs == 0 && !k.Pod.HasGPUs(k.GPU) {
 		command = append(command, n.gpuFlags()...)
 		add(worker, "env", object{"name": "NVIDIA_VISIBLE_DEVICES", "value": "void"}) // CUDA images set it to "all"
-	} else if privileged := copyOf(worker["securityContext"])["privileged"] == true; !privileged && !k.Pod.selectsGPUs() {
+	} else if privileged := copyObject(worker["securityContext"])["privileged"] == true; !privileged && !k.Pod.selectsGPUs() {
 		add(worker, "env", object{"name": assignedVariable, "value": "1"}) // a privileged container sees all GPUs of its node
 	}
 	// The default of 30 seconds applies to evictions, drains and the deadline. The template may allow more time than the sweep needs.
@@ -205,7 +205,7 @@ func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
 		mount("swath-shm", "/dev/shm", object{"medium": "Memory"})
 	}
 	switch {
-	case index(items(worker, "env"), "name", "SWATH_HOME") >= 0:
+	case indexByField(listAt(worker, "env"), "name", "SWATH_HOME") >= 0:
 	case mounted("/tmp"), mounted("/tmp/swath"):
 		command = append(command, "--home", "/tmp/swath")
 	default: // the image may have no directory that the pod's user can write to
@@ -213,17 +213,17 @@ func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
 		command = append(command, "--home", "/tmp/swath/home")
 	}
 	if withToken {
-		add(worker, "env", object{"name": "SWATH_JOIN", "valueFrom": object{"secretKeyRef": object{"name": k.secret(), "key": "join"}}})
+		add(worker, "env", object{"name": "SWATH_JOIN", "valueFrom": object{"secretKeyRef": object{"name": k.secretName(), "key": "join"}}})
 	}
 	command = append(command, "--name", n.WorkerName("kubernetes")+id)
 	if worker["command"] != nil { // its arguments are not worker flags
 		if k.KeepEntrypoint {
-			worker["command"] = slices.Concat(items(worker, "command"), items(worker, "args"))
+			worker["command"] = slices.Concat(listAt(worker, "command"), listAt(worker, "args"))
 		}
 		delete(worker, "args")
 	}
 	if k.KeepEntrypoint {
-		for _, flag := range items(worker, "args") {
+		for _, flag := range listAt(worker, "args") {
 			command = append(command, fmt.Sprint(flag))
 		}
 		worker["args"] = command
@@ -237,8 +237,8 @@ func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
 
 // setResources adds a need to the resources of the worker's container, and returns any flags that the worker needs to stay within them.
 func (k Kubernetes) setResources(worker object, n Need) (flags []string) {
-	resources := copyOf(worker["resources"]) // clusters may require others, such as ephemeral-storage
-	limits, requests := copyOf(resources["limits"]), copyOf(resources["requests"])
+	resources := copyObject(worker["resources"]) // clusters may require others, such as ephemeral-storage
+	limits, requests := copyObject(resources["limits"]), copyObject(resources["requests"])
 	if n.CPUs > 0 {
 		limits["cpu"] = strconv.Itoa(n.CPUs)
 	}
@@ -264,22 +264,22 @@ func (k Kubernetes) setResources(worker object, n Need) (flags []string) {
 	return flags
 }
 
-// copyOf returns a shallow copy of an object, or an empty object for any other value.
-func copyOf(v any) object {
+// copyObject returns a shallow copy of an object, or an empty object for any other value.
+func copyObject(v any) object {
 	out := object{}
 	from, _ := v.(object)
 	maps.Copy(out, from)
 	return out
 }
 
-// items returns the list under a key, or nil.
-func items(o object, key string) []any {
+// listAt returns the list under a key, or nil.
+func listAt(o object, key string) []any {
 	list, _ := o[key].([]any)
 	return list
 }
 
-// index returns the position of the first object in a list that has the value under the key, or -1.
-func index(list []any, key, value string) int {
+// indexByField returns the position of the first object in a list that has the value under the key, or -1.
+func indexByField(list []any, key, value string) int {
 	return slices.IndexFunc(list, func(v any) bool {
 		o, _ := v.(object)
 		return o[key] == value

@@ -15,8 +15,8 @@ type Observed struct {
 	Foreign bool          // another launcher, with other options, is managing the job
 }
 
-// unstarted reports whether canceling the job interrupts nothing.
-func (j Observed) unstarted() bool { return (j.State == Waiting || j.State == Stuck) && !j.Present }
+// isUnstarted reports whether canceling the job interrupts nothing.
+func (j Observed) isUnstarted() bool { return (j.State == Waiting || j.State == Stuck) && !j.Present }
 
 // How long a running job may be without its worker. The first connection gets more time, because an image's entry point may install
 // packages.
@@ -60,8 +60,8 @@ func (p Policy) Decide(demands []Demand, jobs []Observed) Plan {
 	}
 	var kept []Observed
 	// Trials go to the jobs that are closest to running them, so the surplus is those that are stuck or were submitted last.
-	for _, j := range slices.SortedStableFunc(slices.Values(jobs), func(a, b Observed) int { return a.distance() - b.distance() }) {
-		if cause := p.obsolete(j, uncovered[j.Need] > 0); cause != "" {
+	for _, j := range slices.SortedStableFunc(slices.Values(jobs), func(a, b Observed) int { return a.readinessRank() - b.readinessRank() }) {
+		if cause := p.cancelCause(j, uncovered[j.Need] > 0); cause != "" {
 			plan.Cancel[j.ID] = cause
 			continue
 		}
@@ -70,14 +70,14 @@ func (p Policy) Decide(demands []Demand, jobs []Observed) Plan {
 			uncovered[j.Need] -= int64(p.Slots)
 		}
 	}
-	plan.Submit = p.missing(demands, kept)
+	plan.Submit = p.jobsToSubmit(demands, kept)
 	// Stuck jobs may never end, so they must not take all places from a sweep that has no job.
 	for _, d := range demands {
 		if slices.ContainsFunc(kept, func(j Observed) bool { return j.Need == d.Need }) ||
 			slices.ContainsFunc(plan.Submit, func(s Demand) bool { return s.Need == d.Need }) {
 			continue
 		}
-		if i := spare(kept); i >= 0 && len(kept) <= p.Limit {
+		if i := spareStuckJob(kept); i >= 0 && len(kept) <= p.Limit {
 			plan.Cancel[kept[i].ID] = Yielded
 			kept, plan.Submit = slices.Delete(kept, i, i+1), append(plan.Submit, d)
 		}
@@ -85,10 +85,10 @@ func (p Policy) Decide(demands []Demand, jobs []Observed) Plan {
 	return plan
 }
 
-// distance orders jobs by how soon they can run a trial.
-func (j Observed) distance() int {
+// readinessRank orders jobs by how soon they can run a trial.
+func (j Observed) readinessRank() int {
 	switch {
-	case !j.unstarted():
+	case !j.isUnstarted():
 		return 0
 	case j.State == Waiting:
 		return 1
@@ -96,8 +96,8 @@ func (j Observed) distance() int {
 	return 2
 }
 
-// obsolete returns why a job is to be canceled, or "" to keep it.
-func (p Policy) obsolete(j Observed, needed bool) Cause {
+// cancelCause returns why a job is to be canceled, or "" to keep it.
+func (p Policy) cancelCause(j Observed, needed bool) Cause {
 	switch {
 	case j.Present, j.Foreign:
 	case j.State == Exited:
@@ -115,18 +115,18 @@ func (p Policy) obsolete(j Observed, needed bool) Cause {
 	return ""
 }
 
-// spare returns the index of the last stuck job that is not the only job for its need, or -1.
-func spare(jobs []Observed) int {
+// spareStuckJob returns the index of the last stuck job that is not the only job for its need, or -1.
+func spareStuckJob(jobs []Observed) int {
 	for i, j := range slices.Backward(jobs) {
-		if j.State == Stuck && j.unstarted() && !j.Foreign && slices.ContainsFunc(jobs[:i], func(o Observed) bool { return o.Need == j.Need }) {
+		if j.State == Stuck && j.isUnstarted() && !j.Foreign && slices.ContainsFunc(jobs[:i], func(o Observed) bool { return o.Need == j.Need }) {
 			return i
 		}
 	}
 	return -1
 }
 
-// missing returns the jobs to submit, one element each. Jobs whose workers have yet to start, or are idle, count as available.
-func (p Policy) missing(waiting []Demand, jobs []Observed) (missing []Demand) {
+// jobsToSubmit returns the jobs to submit, one element each. Jobs whose workers have yet to start, or are idle, count as available.
+func (p Policy) jobsToSubmit(waiting []Demand, jobs []Observed) (missing []Demand) {
 	demands := slices.Clone(waiting)
 	open := map[Need]int64{}
 	for _, j := range jobs {

@@ -29,7 +29,7 @@ type Ray struct {
 // RayRuntimeEnv is a Ray runtime environment, such as {"pip": ["torch"]}.
 type RayRuntimeEnv struct {
 	variables map[string]string
-	other     map[string]any
+	fields    map[string]any
 }
 
 // ParseRayRuntimeEnv parses a runtime environment in JSON.
@@ -47,7 +47,7 @@ func ParseRayRuntimeEnv(text string) (RayRuntimeEnv, error) {
 	if _, has := other["working_dir"]; has {
 		return RayRuntimeEnv{}, errors.New("working_dir is reserved for the swath binary\nhint: remove it; swath copies your code to the workers")
 	}
-	return RayRuntimeEnv{variables: known.Variables, other: other}, nil
+	return RayRuntimeEnv{variables: known.Variables, fields: other}, nil
 }
 
 // rayJob is a job as Ray reports it.
@@ -66,8 +66,8 @@ const (
 	rayTemplateKey = "swath_template"
 )
 
-// request returns the body that submits a job.
-func (r Ray) request(id string, n Need, join string) ([]byte, error) {
+// submitRequest returns the body that submits a job.
+func (r Ray) submitRequest(id string, n Need, join string) ([]byte, error) {
 	need, err := json.Marshal(n)
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (r Ray) request(id string, n Need, join string) ([]byte, error) {
 		variables["SWATH_JOIN"] = join
 	}
 	env := map[string]any{}
-	maps.Copy(env, r.RuntimeEnv.other)
+	maps.Copy(env, r.RuntimeEnv.fields)
 	env["env_vars"], env["working_dir"] = variables, "gcs://"+rayPackage(r.Program)
 
 	n = n.withCPUs(r.Slots) // Ray would run a job without resources on the head node
@@ -106,19 +106,19 @@ func (r Ray) request(id string, n Need, join string) ([]byte, error) {
 
 // Template implements [Queue].
 func (r Ray) Template() string {
-	return Fingerprint(r.Program.digest, r.Worker, r.Grace.String(), fmt.Sprint(r.Resources, r.RuntimeEnv.other))
+	return Fingerprint(r.Program.digest, r.Worker, r.Grace.String(), fmt.Sprint(r.Resources, r.RuntimeEnv.fields))
 }
 
 // Describe implements [Queue].
 func (r Ray) Describe(_ context.Context, n Need) (string, error) {
-	body, err := r.request(exampleJobName, n, "")
+	body, err := r.submitRequest(exampleJobName, n, "")
 	return string(body), err
 }
 
 // Submit implements [Queue].
 func (r Ray) Submit(ctx context.Context, n Need, join string) (string, error) {
 	id := newJobName()
-	body, err := r.request(id, n, join)
+	body, err := r.submitRequest(id, n, join)
 	if err != nil {
 		return "", err
 	}
@@ -144,17 +144,17 @@ func (r Ray) Jobs(ctx context.Context) (list []Job, err error) {
 		}
 		if j.Status == "PENDING" {
 			if nodes == nil {
-				nodes = r.nodes(ctx)
+				nodes = r.nodeResources(ctx)
 			}
-			job.State, job.Reason = r.pending(job.Need, nodes)
+			job.State, job.Reason = r.pendingState(job.Need, nodes)
 		}
 		list = append(list, job)
 	}
 	return list, nil
 }
 
-// nodes returns the total resources of each live node, or nothing if Ray does not report them.
-func (r Ray) nodes(ctx context.Context) []map[string]float64 {
+// nodeResources returns the total resources of each live node, or nothing if Ray does not report them.
+func (r Ray) nodeResources(ctx context.Context) []map[string]float64 {
 	var response struct {
 		Data struct {
 			Result struct {
@@ -175,8 +175,8 @@ func (r Ray) nodes(ctx context.Context) []map[string]float64 {
 	return nodes
 }
 
-// pending returns the state of a job that has not started. Ray itself gives the same message for all such jobs.
-func (r Ray) pending(n Need, nodes []map[string]float64) (State, string) {
+// pendingState returns the state of a job that has not started. Ray itself gives the same message for all such jobs.
+func (r Ray) pendingState(n Need, nodes []map[string]float64) (State, string) {
 	n = n.withCPUs(r.Slots)
 	wanted := map[string]float64{"CPU": float64(n.CPUs), "GPU": float64(n.GPUs), "memory": float64(n.Memory)}
 	maps.Copy(wanted, r.Resources)

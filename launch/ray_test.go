@@ -40,7 +40,7 @@ func TestRayRequest(t *testing.T) {
 	}
 	r := Ray{Slots: 2, Grace: 30 * time.Second, RuntimeEnv: env, Resources: map[string]float64{"fast": 0.5}}
 	template := r.Template()
-	body, err := r.request("swath-x", Need{}, "host:1/secret")
+	body, err := r.submitRequest("swath-x", Need{}, "host:1/secret")
 	if err != nil || !json.Valid(body) {
 		t.Fatalf("%v: %s", err, body)
 	}

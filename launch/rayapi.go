@@ -125,7 +125,7 @@ func (r RayAPI) call(ctx context.Context, method, path string, body []byte, resu
 	case code == http.StatusNotFound:
 		return fmt.Errorf("%s%s: %w", at, path, errRayNotFound)
 	case code != http.StatusOK: // the body is a Python traceback
-		return fmt.Errorf("the Ray cluster at %s responded with %s: %.300s", at, resp.Status, last(strings.Split(string(text), "\n")))
+		return fmt.Errorf("the Ray cluster at %s responded with %s: %.300s", at, resp.Status, lastNonblankLine(strings.Split(string(text), "\n")))
 	case result != nil && json.Unmarshal(text, result) != nil:
 		return fmt.Errorf("the response of %s is not from Ray's Jobs API\nhint: pass the URL of Ray's dashboard, whose default port is 8265", at)
 	}

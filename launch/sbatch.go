@@ -85,14 +85,14 @@ func (s Slurm) HasGPUs() bool {
 // Requeues reports whether the user's options let Slurm start a job again, perhaps on a node that has yet to authenticate.
 func (s Slurm) Requeues() bool { return slices.Contains(s.Args, "--requeue") }
 
-// sbatchTime parses a value of --time. It returns 0 for no limit, and for a limit in days.
-func sbatchTime(text string) time.Duration {
+// parseSbatchTime parses a value of --time. It returns 0 for no limit, and for a limit in days.
+func parseSbatchTime(text string) time.Duration {
 	if minutes, err := strconv.Atoi(text); err == nil {
 		return time.Duration(minutes) * time.Minute
 	}
 	if strings.Contains(text, "-") {
 		return 0
 	}
-	t, _ := slurmTime(text)
+	t, _ := parseSlurmTime(text)
 	return t
 }

@@ -50,8 +50,8 @@ func (s SSH) home() string { return cmp.Or(s.Home, "$HOME/.swath") }
 // Path returns the path of a binary on the host, for sh to expand within double quotes.
 func (s SSH) Path(p Program) string { return s.home() + "/bin/swath-" + p.digest }
 
-// unreachable is ssh's exit code for failures of its own.
-const unreachable = 255
+// sshFailureCode is ssh's exit code for failures of its own.
+const sshFailureCode = 255
 
 // ErrUnreachable says that ssh did not get through to a machine.
 var ErrUnreachable = errors.New("no ssh connection to the host")
@@ -84,12 +84,12 @@ func (s SSH) run(ctx context.Context, stdin io.Reader, line string) (string, err
 // runWithStderr is run, and also returns the last message on standard error.
 func (s SSH) runWithStderr(ctx context.Context, stdin io.Reader, line string) (stdout, message string, err error) {
 	cmd := s.command(ctx, noForwardings, line)
-	var out, complaints bytes.Buffer
+	var out, stderr bytes.Buffer
 	cmd.Stdin = stdin
 	cmd.Stdout = &out
-	cmd.Stderr = &complaints
+	cmd.Stderr = &stderr
 	err = cmd.Run()
-	return out.String(), lastError(complaints.String()), sshError(ctx, err, out.String(), complaints.String())
+	return out.String(), lastError(stderr.String()), sshError(ctx, err, out.String(), stderr.String())
 }
 
 // sshError tells the failures of ssh from those of the remote command. err is the result of running ssh.
@@ -99,7 +99,7 @@ func sshError(ctx context.Context, err error, stdout, stderr string) error {
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case errors.As(err, &exit) && exit.ExitCode() == unreachable && (message != "" || stdout == ""):
+	case errors.As(err, &exit) && exit.ExitCode() == sshFailureCode && (message != "" || stdout == ""):
 		if reason := rejection().FindString(stderr); reason != "" {
 			return fmt.Errorf("%w, because %w: %s", ErrUnreachable, ErrRejected, strings.TrimSpace(reason))
 		}
@@ -119,8 +119,8 @@ func (s SSH) Prompts(ctx context.Context) bool {
 	return errors.Is(err, ErrRejected)
 }
 
-// mark begins the lines that our commands print. A shell's start-up files may print lines, too.
-const mark = "swath:"
+// outputMark begins the lines that our commands print. A shell's start-up files may print lines, too.
+const outputMark = "swath:"
 
 // Copy copies the program to the host. If it fails, the host has no incomplete program.
 func (s SSH) Copy(ctx context.Context, p Program) error {
@@ -160,7 +160,7 @@ func (s SSH) Run(ctx context.Context, remote string, stdin []byte, args ...strin
 	return out, err
 }
 
-const missingMark = mark + "missing"
+const missingMark = outputMark + "missing"
 
 // programLine returns the line of sh that runs a binary, or prints missingMark.
 func programLine(remote string, args []string) string {
@@ -172,7 +172,7 @@ func programLine(remote string, args []string) string {
 //
 // The user's settings may forward ports, too, and another session may have these already. That must not end the connection. So ssh does not
 // decide whether it has what it needs (ExitOnForwardFailure), but the command on the other side, which looks for the socket.
-func (s SSH) Tunnel(ctx context.Context, socket, address string, up func()) error {
+func (s SSH) Tunnel(ctx context.Context, socket, address string, onReady func()) error {
 	// The socket of a lost connection would be in the way.
 	if _, err := s.run(ctx, strings.NewReader(socket+"\n"), `umask 077; read -r f && mkdir -p "${f%/*}" && rm -f "$f"`); err != nil {
 		return err
@@ -180,9 +180,9 @@ func (s SSH) Tunnel(ctx context.Context, socket, address string, up func()) erro
 	cmd := s.command(ctx, []string{
 		"-o", "BatchMode=yes", "-o", "ControlMaster=no", "-o", "ControlPath=none", "-o", "ExitOnForwardFailure=no",
 		"-o", "ServerAliveInterval=10", "-o", "ServerAliveCountMax=3", "-R", socket + ":" + address,
-	}, `read -r f && test -S "$f" && echo `+mark+`up && cat`)
-	var complaints bytes.Buffer
-	cmd.Stderr = &complaints
+	}, `read -r f && test -S "$f" && echo `+outputMark+`up && cat`)
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	in, err := cmd.StdinPipe() // the command on the other side ends when this is closed
 	if err != nil {
 		return err
@@ -198,15 +198,15 @@ func (s SSH) Tunnel(ctx context.Context, socket, address string, up func()) erro
 	_, _ = io.WriteString(in, socket+"\n") // if ssh has ended, its state is in the message
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {
-		if strings.HasSuffix(lines.Text(), mark+"up") { // a shell's start-up files may have left a line incomplete
-			up()
+		if strings.HasSuffix(lines.Text(), outputMark+"up") { // a shell's start-up files may have left a line incomplete
+			onReady()
 		}
 	}
 	_ = cmd.Wait() // its state is in the message
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if text := lastError(complaints.String()); text != "" {
+	if text := lastError(stderr.String()); text != "" {
 		return fmt.Errorf("%w: %s", ErrUnreachable, text)
 	}
 	return fmt.Errorf("%w: the connection ended (%s)", ErrUnreachable, cmd.ProcessState)

@@ -30,13 +30,13 @@ func TestSharedConnectionsRespectTheUsersSettings(t *testing.T) {
 
 func TestSocketsAreOnlyInAPrivateDirectory(t *testing.T) {
 	dir, link := filepath.Join(t.TempDir(), "dir"), filepath.Join(t.TempDir(), "link")
-	if privateDir(dir) != dir {
+	if makePrivateDir(dir) != dir {
 		t.Error("a new directory is not used")
 	}
-	if err := os.Symlink(dir, link); err != nil || privateDir(link) != "" {
+	if err := os.Symlink(dir, link); err != nil || makePrivateDir(link) != "" {
 		t.Errorf("a link is used: %v", err)
 	}
-	if err := os.Chmod(dir, 0o777); err != nil || privateDir(dir) != "" {
+	if err := os.Chmod(dir, 0o777); err != nil || makePrivateDir(dir) != "" {
 		t.Errorf("a directory that others can write to is used: %v", err)
 	}
 }

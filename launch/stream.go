@@ -17,7 +17,7 @@ import (
 // This file turns the standard streams of an ssh command into a connection. That needs neither an open port nor port forwarding.
 
 // greetingMark precedes the first message of the remote command. A shell's start-up files may print anything before it.
-const greetingMark = mark + "greeting "
+const greetingMark = outputMark + "greeting "
 
 // Greet writes the first message of a command that [SSH.Stream] or [SSH.Call] has started.
 func Greet(w io.Writer, greeting any) error {

@@ -44,7 +44,7 @@ func shellWords(words []string) string {
 	quoted := slices.Clone(words)
 	for i, word := range words {
 		if word == "" || strings.Trim(word, plainCharacters) != "" {
-			quoted[i] = quote(word)
+			quoted[i] = shellQuote(word)
 		}
 	}
 	return strings.Join(quoted, " ")

@@ -21,15 +21,15 @@ import (
 //   - All values have the unit of the first one.
 //   - A line that only announces the previous value again, such as "saving the best model", adds no point.
 //   - A value that follows the end of the training is no point: see final.go.
-//   - A logger's curve wins over prints that are a part of it: see [loggerCurve.prevails].
+//   - A logger's curve wins over prints that are a part of it: see [loggerCurve.isBetterSource].
 //
 // Choice also numbers the points that have no step. The zero value is ready for use. It is not safe
 // for concurrent use.
 type Choice struct {
-	sources map[string]*Source
-	steps   protocol.Steps
-	units   map[string]string // in which metrics are recorded, if another trial has decided
-	late    []latePoint       // among those that Take has returned last
+	sources    map[string]*Source
+	steps      protocol.Steps
+	units      map[string]string // in which metrics are recorded, if another trial has decided
+	latePoints []latePoint       // among those that Take has returned last
 	// onPoint, which may be nil, is called with each point and its value.
 	onPoint func(protocol.Point, *Value)
 }
@@ -44,7 +44,7 @@ type Source struct {
 	Path   []string   `json:"path,omitempty"`
 	Rivals [][]string `json:"rivals,omitempty"`
 	// Entry is the record whose values count, if records have tags.
-	Entry *entry `json:"entry,omitempty"`
+	Entry *recordIdentity `json:"entry,omitempty"`
 	// Unit is the unit of the first value. All values are recorded in it.
 	Unit string `json:"unit,omitempty"`
 	// First is the place of the first value, and Values is how many values there are.
@@ -59,18 +59,18 @@ type Source struct {
 	// Summary is the first value that is better than those of the series.
 	Summary *summary `json:"summary,omitempty"`
 	// Pace tells the curve from the values after it.
-	Pace pace `json:"pace,omitzero"`
+	Pace cadence `json:"pace,omitzero"`
 	// Crossing has the values on the other stream.
-	Crossing crossing `json:"crossing,omitzero"`
+	Crossing otherStream `json:"crossing,omitzero"`
 	// Closing is set while the last point may be the value with which the script ends. It is replaced and never changed.
-	Closing *closing `json:"closing,omitempty"`
+	Closing *closingPoint `json:"closing,omitempty"`
 	// Reached is that of the last value's [Step]. Repeats says that some value has repeated the epoch and the number of its predecessor.
 	Reached float64 `json:"reached,omitempty"`
 	Repeats bool    `json:"repeats,omitempty"`
 	// Continued says that an earlier attempt has points of the metric, and left no [Memory] of their kind. Its series never begins anew.
 	Continued bool `json:"continued,omitempty"`
 	// Parts are the values whose mean counts: see [Rule].
-	Parts []part `json:"parts,omitempty"`
+	Parts []foldValue `json:"parts,omitempty"`
 	// Guess says that some of the values are probably of something else, so that the first better value replaces them.
 	Guess bool `json:"guess,omitempty"`
 	// Replaced is the rank of the values that this series replaced.
@@ -219,16 +219,16 @@ func (c *Choice) Count(earlier protocol.Point) (anew bool) {
 // program writes at once.
 func (c *Choice) Take(line []Value) []protocol.Point {
 	var points []protocol.Point
-	c.late = c.late[:0]
-	top := c.bestOn(line)
+	c.latePoints = c.latePoints[:0]
+	top := c.bestPerMetric(line)
 	for i := range line {
 		v := &line[i]
 		b := top[slices.IndexFunc(top, func(b *Value) bool { return b.Metric == v.Metric })]
-		if v.order(b.Kind, b.Form) != 0 || differ(b.Label, v.Label) || plainer(b, v) {
+		if v.compareRank(b.Kind, b.Form) != 0 || labelsConflict(b.Label, v.Label) || hasPlainerLabel(b, v) {
 			continue
 		}
 		if s := c.source(v.Metric); s.Kind == Logged && v.Kind > Logged {
-			points = append(points, c.besideLogger(s, v)...)
+			points = append(points, c.pointsBesideLogger(s, v)...)
 		} else {
 			points = c.appendPoints(points, s, v)
 		}
@@ -236,49 +236,49 @@ func (c *Choice) Take(line []Value) []protocol.Point {
 	return points
 }
 
-// record appends the points that a value adds to the series of a source.
-func (c *Choice) record(points []protocol.Point, s *Source, v *Value) []protocol.Point {
+// recordValue appends the points that a value adds to the series of a source.
+func (c *Choice) recordValue(points []protocol.Point, s *Source, v *Value) []protocol.Point {
 	if s.isAnnouncement(v) {
 		return points
 	}
-	if v.mean {
-		s.average(v)
+	if v.isAveraged {
+		s.replaceWithMean(v)
 	}
 	before := s.Summary
-	counts, kept := s.admit(v)
+	counts, kept := s.admitRecord(v)
 	s.Entry = kept
 	if !counts {
 		return points
 	}
-	counts, anew := s.take(v)
+	counts, anew := s.acceptValue(v)
 	s.Entry = kept // even if the series has restarted
-	if s.noteRivals(v, counts); !counts {
+	if s.recordRivals(v, counts); !counts {
 		return points
 	}
 	if anew {
 		delete(c.steps, v.Metric)
 	}
 	if anew && before != nil && s.First == before.Place { // the series begins anew with what seemed to be a summary
-		points = append(points, c.point(s, before.value(v.Metric, v.Kind), anew))
+		points = append(points, c.makePoint(s, before.value(v.Metric, v.Kind), anew))
 		anew = false
 	}
-	s.noteClosing(v, before == nil && s.Summary != nil)
-	return append(points, c.point(s, v, anew))
+	s.updateClosingPoint(v, before == nil && s.Summary != nil)
+	return append(points, c.makePoint(s, v, anew))
 }
 
-// point records a value in the series of its metric.
-func (c *Choice) point(s *Source, v *Value, anew bool) protocol.Point {
+// makePoint records a value in the series of its metric.
+func (c *Choice) makePoint(s *Source, v *Value, anew bool) protocol.Point {
 	if s.Values == 0 {
 		s.Unit = cmp.Or(c.units[v.Metric], v.Unit)
 	}
-	rewound := v.Step.Says != nothing && s.Values > 0 && v.Step.N < s.Step
+	rewound := v.Step.Says != noStep && s.Values > 0 && v.Step.N < s.Step
 	s.Values++
-	s.Step, s.Guess = v.Step.N, s.Guess || v.guess
-	p := protocol.Point{Metric: v.Metric, Step: v.Step.N, Value: inUnit(v.Number, v.Unit, s.Unit), Anew: anew, Partial: v.Partial || v.guess}
+	s.Step, s.Guess = v.Step.N, s.Guess || v.isGuess
+	p := protocol.Point{Metric: v.Metric, Step: v.Step.N, Value: convertUnit(v.Number, v.Unit, s.Unit), Anew: anew, Partial: v.Partial || v.isGuess}
 	if s.Kind == Logged { // a logger has steps of its own
 		return p
 	}
-	p.Step = c.next(v.Metric, v.Step, v.Form)
+	p.Step = c.nextStep(v.Metric, v.Step, v.Form)
 	if v.Step.Reached > 0 {
 		p.HasEpoch, p.Epoch = true, v.Step.Reached-1
 	}
@@ -286,22 +286,22 @@ func (c *Choice) point(s *Source, v *Value, anew bool) protocol.Point {
 	p.Rewound = rewound && p.Step != v.Step.N
 	s.Shown.add(p)
 	s.Shown.OnBar = s.Shown.OnBar || v.onBar
-	s.Shown.Chosen = s.Shown.Chosen || v.last || v.matched
+	s.Shown.Chosen = s.Shown.Chosen || v.keepsLast || v.isFromPattern
 	if c.onPoint != nil {
 		c.onPoint(p, v)
 	}
 	return p
 }
 
-// announcing are the words of lines that repeat a value to say what follows from it.
-var announcing = setOf("best improved improvement save saved saving checkpoint")
+// announcementWords are the words of lines that repeat a value to say what follows from it.
+var announcementWords = setOf("best improved improvement save saved saving checkpoint")
 
-func announces(line string) bool {
+func hasAnnouncementWord(line string) bool {
 	if len(line) > maxRow { // a dump of many values, which would be searched again for each of them
 		return false
 	}
 	for word := range wordsIn(line) {
-		if announcing[strings.ToLower(word)] {
+		if announcementWords[strings.ToLower(word)] {
 			return true
 		}
 	}
@@ -311,77 +311,77 @@ func announces(line string) bool {
 // isAnnouncement reports whether a value only repeats the previous one at the same step. Without a step, words must say so: test
 // loss 0.84 is the best so far. They mean nothing if the ordinary lines of the series have them as well.
 func (s *Source) isAnnouncement(v *Value) bool {
-	hasOtherStep := v.Step.Says != nothing && v.Step.N != s.Step
-	if s.Values == 0 || s.Kind < Whole || v.Kind < Whole || v.matched || hasOtherStep {
+	hasOtherStep := v.Step.Says != noStep && v.Step.N != s.Step
+	if s.Values == 0 || s.Kind < Whole || v.Kind < Whole || v.isFromPattern || hasOtherStep {
 		return false
 	}
-	last, number := math.Float64frombits(s.Shown.Last), inUnit(v.Number, v.Unit, s.Unit)
+	last, number := math.Float64frombits(s.Shown.Last), convertUnit(v.Number, v.Unit, s.Unit)
 	if !roundsTo(last, number) && !roundsTo(number, last) {
 		return false
 	}
-	hasStep := v.stage.isKnown() || v.Step.Says != nothing
+	hasStep := v.stage.isKnown() || v.Step.Says != noStep
 	atSameStep := hasStep && v.stage == s.Pace.Stage
 	firstWord, _, _ := strings.Cut(v.Line, " ")
 	addsDigits := strings.Contains(firstWord, "=") && !roundsTo(last, number) // as a line that is printed for swath
 	if atSameStep && !addsDigits && v.canBeFinal() && v.Kind <= s.Kind {
 		// The same line may be another evaluation within the epoch, unless it has the step itself.
 		line := []byte(v.place().Line)
-		hasOwnStep := mayHaveEpoch(line) || v.Step.Says > told
+		hasOwnStep := mayHaveEpoch(line) || v.Step.Says > stepMentioned
 		isPrintedTwice := hasOwnStep && number == last && !s.Pace.Resumed // a resumed script shows in this way where it continues
 		if isPrintedTwice || hashLetters(line) != hashLetters([]byte(s.First.Line)) {
 			return true
 		}
 	}
-	return announces(v.Line) && !announces(s.First.Line)
+	return hasAnnouncementWord(v.Line) && !hasAnnouncementWord(s.First.Line)
 }
 
-// order compares how much a value is worth with a kind and a form. The form matters only between values of one kind.
-func (v *Value) order(kind Kind, form Form) int {
+// compareRank compares how much a value is worth with a kind and a form. The form matters only between values of one kind.
+func (v *Value) compareRank(kind Kind, form Form) int {
 	return int(rankOf(v.Kind, v.Form) - rankOf(kind, form))
 }
 
-// take reports whether a value counts, and whether the series begins anew with it. It compares how values rank, and knows no text: what a
+// acceptValue reports whether a value counts, and whether the series begins anew with it. It compares how values rank, and knows no text: what a
 // value is worth is decided where it is found.
-func (s *Source) take(v *Value) (counts, anew bool) {
-	order := v.order(s.Kind, s.Form)
-	isAtPastStep := v.Step.Says != nothing && v.Step.N <= s.Step
-	isBest := v.Kind == Other && (v.Label == optimal || v.Label == best)
+func (s *Source) acceptValue(v *Value) (counts, anew bool) {
+	order := v.compareRank(s.Kind, s.Form)
+	isAtPastStep := v.Step.Says != noStep && v.Step.N <= s.Step
+	isBest := v.Kind == Other && (v.Label == optimalLabel || v.Label == bestLabel)
 	switch {
 	case isBest && s.Best: // a better one
 		return true, false
-	case isBest && s.isAside(), isBest && v.Label == optimal && s.Kind >= Other: // the result of a solver
-		anew = s.begin(v, v.place())
+	case isBest && s.mayBeIntermediate(), isBest && v.Label == optimalLabel && s.Kind >= Other: // the result of a solver
+		anew = s.restartSeries(v, v.place())
 		s.Kind = Whole
 		s.Label = ""
 		s.Best = true
 		return true, anew
 	case order < 0: // something worse
 		return false, false
-	case v.last, v.restarts, order > 0 && s.Guess, v.Kind > s.Kind && (s.Values <= 1 || s.Kind < Whole || !s.Stepped): // of something better
-		return true, s.begin(v, v.place())
+	case v.keepsLast, v.restarts, order > 0 && s.Guess, v.Kind > s.Kind && (s.Values <= 1 || s.Kind < Whole || !s.Stepped): // of something better
+		return true, s.restartSeries(v, v.place())
 	case v.reorders && (order > 0 || isAtPastStep):
-		return true, s.begin(v, v.place())
+		return true, s.restartSeries(v, v.place())
 	case order > 0 && s.Summary == nil: // a single better value is no curve
 		s.Summary = new(v.summary())
 		return v.Kind == s.Kind, false
 	case order > 0:
-		return true, s.begin(v, s.Summary.Place)
-	case !differ(s.Label, v.Label): // the series continues
+		return true, s.restartSeries(v, s.Summary.Place)
+	case !labelsConflict(s.Label, v.Label): // the series continues
 		s.Label, s.Best = cmp.Or(s.Label, v.Label), false
 		return true, false
-	case v.isPair(), v.loose && (v.Step.Says == nothing || v.Step.N != s.Step): // one value for each step, whatever the words say
+	case v.isPair(), v.hasLooseLabel && (v.Step.Says == noStep || v.Step.N != s.Step): // one value for each step, whatever the words say
 		s.Label = cmp.Or(v.Label, s.Label)
 		return true, false
 	}
 	return false, false
 }
 
-// begin begins the series with a value of another kind. It reports whether the points so far do not count.
-func (s *Source) begin(v *Value, first Place) (anew bool) {
+// restartSeries begins the series with a value of another kind. It reports whether the points so far do not count.
+func (s *Source) restartSeries(v *Value, first Place) (anew bool) {
 	anew = s.Kind > 0 && !s.Continued
 	before := *s
 	*s = Source{
-		Kind: v.Kind, Form: v.Form, Label: v.Label, Path: v.path, First: first, Stepped: v.Step.Says != nothing,
+		Kind: v.Kind, Form: v.Form, Label: v.Label, Path: v.path, First: first, Stepped: v.Step.Says != noStep,
 		Continued: s.Continued, Parts: s.Parts, Logger: s.Logger, Hidden: s.Hidden, Replaced: s.Replaced,
 	}
 	if before.Kind == 0 { // the series takes the place of a single value
@@ -390,27 +390,29 @@ func (s *Source) begin(v *Value, first Place) (anew bool) {
 	if before.Continued {
 		s.Shown = before.Shown
 	}
-	if anew && v.order(before.Kind, before.Form) > 0 {
+	if anew && v.compareRank(before.Kind, before.Form) > 0 {
 		s.Replaced = rankOf(before.Kind, before.Form)
 	}
 	return anew
 }
 
-// isAside reports whether the values so far may be no more than steps towards a result that is printed as the best one. A
+// mayBeIntermediate reports whether the values so far may be no more than steps towards a result that is printed as the best one. A
 // solver prints the objective of heuristics and bounds like this. A curve has steps, or no words that tell its values apart.
-func (s *Source) isAside() bool {
+func (s *Source) mayBeIntermediate() bool {
 	return s.Kind >= Other && !s.Stepped && (s.Label != "" || s.Values == 1)
 }
 
-// plainer reports whether a value has no words that tell it apart from the metric, and another one on its line has some.
-func plainer(v, other *Value) bool { return v.Label == "" && other.Label != "" && !other.loose }
+// hasPlainerLabel reports whether a value has no words that tell it apart from the metric, and another one on its line has some.
+func hasPlainerLabel(v, other *Value) bool {
+	return v.Label == "" && other.Label != "" && !other.hasLooseLabel
+}
 
-// differ reports whether two labels are of different series. A value without a label may be of any.
-func differ(a, b string) bool { return a != "" && b != "" && a != b }
+// labelsConflict reports whether two labels are of different series. A value without a label may be of any.
+func labelsConflict(a, b string) bool { return a != "" && b != "" && a != b }
 
-// bestOn returns, for each metric on the line, a value of the best kind and form: the one with the label of the series, or else
+// bestPerMetric returns, for each metric on the line, a value of the best kind and form: the one with the label of the series, or else
 // the last one. Values on the line that differ from it in kind, form or label do not count.
-func (c *Choice) bestOn(line []Value) (best []*Value) {
+func (c *Choice) bestPerMetric(line []Value) (best []*Value) {
 	for i := range line {
 		v := &line[i]
 		at := slices.IndexFunc(best, func(b *Value) bool { return b.Metric == v.Metric })
@@ -419,8 +421,8 @@ func (c *Choice) bestOn(line []Value) (best []*Value) {
 			continue
 		}
 		rival := best[at]
-		order := v.order(rival.Kind, rival.Form)
-		winsTie := order == 0 && !plainer(rival, v) && (rival.Label == "" || rival.Label != c.source(v.Metric).Label)
+		order := v.compareRank(rival.Kind, rival.Form)
+		winsTie := order == 0 && !hasPlainerLabel(rival, v) && (rival.Label == "" || rival.Label != c.source(v.Metric).Label)
 		if order > 0 || winsTie {
 			best[at] = v
 		}
@@ -428,36 +430,36 @@ func (c *Choice) bestOn(line []Value) (best []*Value) {
 	return best
 }
 
-// next returns the step of the metric's next point. If the metric is printed as name=value, an epoch
+// nextStep returns the step of the metric's next point. If the metric is printed as name=value, an epoch
 // that is not printed as epoch=N counts only if it is beyond the last step.
-func (c *Choice) next(metric string, line Step, form Form) int64 {
+func (c *Choice) nextStep(metric string, line Step, form Form) int64 {
 	last, has := c.steps[metric]
 	plain := form == Assigned|OnStdout
 	switch {
-	case line.Says == assigned, line.Says == labelled && !plain:
+	case line.Says == stepAssigned, line.Says == stepLabeled && !plain:
 		return c.steps.Take(metric, line.N, true)
-	case line.Says >= told && (line.N > last || (!has && !plain)):
+	case line.Says >= stepMentioned && (line.N > last || (!has && !plain)):
 		return c.steps.Take(metric, line.N, true)
 	}
 	return c.steps.Take(metric, 0, false)
 }
 
-// maxQuoted bounds the length of a quoted line.
-const maxQuoted = 200
+// maxExcerpt bounds the length of a quoted line.
+const maxExcerpt = 200
 
 // place returns where a value stands.
 func (v *Value) place() Place { return Place{Quote(v.Line, v.At), v.End} }
 
 // Quote returns the part of a line that is shown to users. The number at an offset is in it.
 func Quote(line string, at int) string {
-	if cut := at - maxQuoted/2; cut > 0 && len(line) > maxQuoted {
-		line = "…" + strings.ToValidUTF8(line[cut:min(len(line), cut+2*maxQuoted)], "")
+	if cut := at - maxExcerpt/2; cut > 0 && len(line) > maxExcerpt {
+		line = "…" + strings.ToValidUTF8(line[cut:min(len(line), cut+2*maxExcerpt)], "")
 	}
-	return shorten(strings.TrimSpace(strings.ToValidUTF8(line, "�")), maxQuoted)
+	return truncate(strings.TrimSpace(strings.ToValidUTF8(line, "�")), maxExcerpt)
 }
 
-// part is the value of a fold or repetition.
-type part struct {
+// foldValue is the value of a fold or repetition.
+type foldValue struct {
 	Label string `json:"label,omitempty"`
 	Bits  uint64 `json:"bits"` // of the number, because JSON has no NaN
 }
@@ -472,27 +474,27 @@ func (s *Source) UnlabeledParts() (values []float64) {
 	return values
 }
 
-// average replaces a value by the mean of it and the parts so far. Of a part that has several values, the last one counts.
-func (s *Source) average(v *Value) {
-	if order := v.order(s.Kind, s.Form); order < 0 {
+// replaceWithMean replaces a value by the mean of it and the parts so far. Of a part that has several values, the last one counts.
+func (s *Source) replaceWithMean(v *Value) {
+	if order := v.compareRank(s.Kind, s.Form); order < 0 {
 		return
 	} else if order > 0 {
 		s.Parts = nil
 	}
 	if s.Unit != "" {
-		v.Number, v.Unit = inUnit(v.Number, v.Unit, s.Unit), s.Unit
+		v.Number, v.Unit = convertUnit(v.Number, v.Unit, s.Unit), s.Unit
 	}
-	i := slices.IndexFunc(s.Parts, func(p part) bool { return v.Label != "" && p.Label == v.Label })
+	i := slices.IndexFunc(s.Parts, func(p foldValue) bool { return v.Label != "" && p.Label == v.Label })
 	s.Parts = slices.Clone(s.Parts)
 	if i < 0 { // positions share them
-		i, s.Parts = len(s.Parts), append(s.Parts, part{})
+		i, s.Parts = len(s.Parts), append(s.Parts, foldValue{})
 	}
-	s.Parts[i] = part{v.Label, math.Float64bits(v.Number)}
+	s.Parts[i] = foldValue{v.Label, math.Float64bits(v.Number)}
 	sum := 0.0
 	for _, p := range s.Parts {
 		sum += math.Float64frombits(p.Bits)
 	}
 	v.Number = sum / float64(len(s.Parts))
 	v.Step = Step{}
-	v.last = true
+	v.keepsLast = true
 }

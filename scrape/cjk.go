@@ -29,11 +29,11 @@ var (
 	cjkMarks  = map[rune]string{'：': ": ", '＝': "=", '，': ", ", '、': ", ", '；': "; ", '。': "; ", '％': "%", '（': " (", '）': ")", '【': " [", '】': "] ", '　': " "}
 )
 
-// spaced returns a line with spaces around the metrics' names, around data splits, and between scripts.
-func (s *Scanner) spaced(line string) string {
+// separateCJKWords returns a line with spaces around the metrics' names, around data splits, and between scripts.
+func (s *Scanner) separateCJKWords(line string) string {
 	var b []byte
 	gap := func() {
-		if last, _ := utf8.DecodeLastRune(b); inWord(last) {
+		if last, _ := utf8.DecodeLastRune(b); isWordRune(last) {
 			b = append(b, ' ')
 		}
 	}
@@ -57,7 +57,7 @@ func (s *Scanner) spaced(line string) string {
 		first, _ := utf8.DecodeRuneInString(text)
 		changesScript := isCJK(first) != isCJK(last)
 		beginsCJKWord := isCJK(first) && (isWord || ends)
-		if inWord(first) && (changesScript || beginsCJKWord) {
+		if isWordRune(first) && (changesScript || beginsCJKWord) {
 			gap()
 		}
 		b = append(b, text...)

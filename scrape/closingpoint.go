@@ -6,8 +6,8 @@ import "math"
 // [Rule.Legacy]; final.go sets the others aside. A longer run does not have that point at its place. So an attempt that resumes inherits the
 // curve without it, and prints its own closing value at its own end.
 
-// closing marks a point that may be a closing value, and has the state of the series before it.
-type closing struct {
+// closingPoint marks a point that may be a closing value, and has the state of the series before it.
+type closingPoint struct {
 	Step  int64        `json:"step,omitempty"`
 	Shown printedCurve `json:"shown,omitzero"`
 	// Summary says that the point is the source's summary.
@@ -16,26 +16,28 @@ type closing struct {
 	Sure bool `json:"sure,omitempty"`
 }
 
-// noteClosing notes whether a value may close the series that it is about to continue. That is so for the first value in a better form,
+// updateClosingPoint notes whether a value may close the series that it is about to continue. That is so for the first value in a better form,
 // which isSummary says, and for the first one that repeats both the epoch and the number of its predecessor.
-func (s *Source) noteClosing(v *Value, isSummary bool) {
-	last, number := math.Float64frombits(s.Shown.Last), inUnit(v.Number, v.Unit, s.Unit)
+func (s *Source) updateClosingPoint(v *Value, isSummary bool) {
+	last, number := math.Float64frombits(s.Shown.Last), convertUnit(v.Number, v.Unit, s.Unit)
 	same := roundsTo(last, number) || roundsTo(number, last)
 	repeats := same && v.Step.Reached > 0 && v.Step.Reached == s.Reached
 	s.Closing = nil
 	isRunSummary := s.Values > 0 && isSummary && s.Summary.endsRun()
 	isFirstRepeat := s.Values > 0 && repeats && !s.Repeats
 	if isRunSummary || isFirstRepeat {
-		s.Closing = &closing{s.Step, s.Shown, isSummary, same && s.Shown.Varies}
+		s.Closing = &closingPoint{s.Step, s.Shown, isSummary, same && s.Shown.Varies}
 	}
 	s.Reached, s.Repeats = v.Step.Reached, s.Repeats || repeats
 }
 
 // endsRun reports whether a summary may be about the whole run, because its line has no step.
-func (m *summary) endsRun() bool { return m.Step.Says <= told && !mayHaveEpoch([]byte(m.Place.Line)) }
+func (m *summary) endsRun() bool {
+	return m.Step.Says <= stepMentioned && !mayHaveEpoch([]byte(m.Place.Line))
+}
 
-// reopen takes back the last point if it is a closing value, and reports whether it did. finished says that the script has finished.
-func (s *Source) reopen(finished bool) bool {
+// dropClosingPoint takes back the last point if it is a closing value, and reports whether it did. finished says that the script has finished.
+func (s *Source) dropClosingPoint(finished bool) bool {
 	last := s.Closing
 	if last == nil || (!finished && !last.Sure) {
 		return false

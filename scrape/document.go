@@ -33,9 +33,9 @@ func mayOpenDocument(line []byte) bool {
 	return bytes.IndexByte(line, '{') >= 0 || bytes.HasSuffix(bytes.TrimRight(PlainText(line), " "), []byte("["))
 }
 
-// inDocument reads a line of a document that has several. It returns how much of the line's plain text precedes the document, and -1
+// readDocumentLine reads a line of a document that has several. It returns how much of the line's plain text precedes the document, and -1
 // if the line does not belong to one. A line that does not fit ends the document.
-func (s *Scanner) inDocument(line []byte) (before int) {
+func (s *Scanner) readDocumentLine(line []byte) (before int) {
 	d := &s.state.Document
 	if d.Syntax.Open == "" && !mayOpenDocument(line) {
 		return -1
@@ -47,10 +47,10 @@ func (s *Scanner) inDocument(line []byte) (before int) {
 			d.Lines, d.Size = append(d.Lines, text[:end]), d.Size+end
 		}
 		if !ok || d.Syntax.Open == "" {
-			root := parse(strings.Join(d.Lines, "\n"))
+			root := parseDocument(strings.Join(d.Lines, "\n"))
 			*d = document{}
-			s.fromDocument(&root, s.contextOn(""), s.state.Phase, false)
-			markDocument(&root, s.found)
+			s.addDocumentValues(&root, s.readStepAndPhases(""), s.state.Phase, false)
+			tagDocumentValues(&root, s.found)
 		}
 		if ok {
 			return 0
@@ -66,9 +66,9 @@ func (s *Scanner) inDocument(line []byte) (before int) {
 	return -1
 }
 
-// inlineDocument reads a document with nested objects on a single line. Its values replace those that were found by name alone, if the
+// readInlineDocument reads a document with nested objects on a single line. Its values replace those that were found by name alone, if the
 // name has several values there or is a path.
-func (s *Scanner) inlineDocument(line string, step Step) {
+func (s *Scanner) readInlineDocument(line string, step Step) {
 	if strings.Count(line, "{") < 2 {
 		return
 	}
@@ -78,9 +78,9 @@ func (s *Scanner) inlineDocument(line string, step Step) {
 	}
 	var x syntax
 	if end, ok := x.advance(line[at[0]:]); ok && x.Open == "" {
-		root, byName := parse(line[at[0]:at[0]+end]), slices.Clone(s.found)
+		root, byName := parseDocument(line[at[0]:at[0]+end]), slices.Clone(s.found)
 		s.found = s.found[:0]
-		s.fromDocument(&root, step, s.phaseAt(at[0]), true)
+		s.addDocumentValues(&root, step, s.phaseAt(at[0]), true)
 		byName = slices.DeleteFunc(byName, func(v Value) bool {
 			return slices.ContainsFunc(s.found, func(other Value) bool { return other.Metric == v.Metric })
 		})
@@ -94,14 +94,14 @@ type field struct {
 	text string
 	// phase is that of its record, and record is its place in a list of epochs.
 	phase  Kind
-	record record
+	record recordPosition
 }
 
-// record is the place of a record in the training. The zero value is for records that have none.
-type record struct {
-	epoch float64
-	step  Step
-	is    bool
+// recordPosition is the place of a record in the training. The zero value is for records that have none.
+type recordPosition struct {
+	epoch   float64
+	step    Step
+	isKnown bool
 }
 
 // name returns the full name of a field.
@@ -119,8 +119,8 @@ func (f *field) segments() (texts []string) {
 // numberedStep matches a key that names a step.
 var numberedStep = regexp.MustCompile(`(?i)^(?:epoch|step|iter|iteration|round)[ _-]?(\d+)$`)
 
-// walk visits the fields below a node. f describes the node.
-func walk(n *node, f field, visit func(field)) {
+// walkFields visits the fields below a node. f describes the node.
+func walkFields(n *node, f field, visit func(field)) {
 	below := func(segments ...segment) field {
 		child := f
 		child.path = append(slices.Clip(f.path), segments...)
@@ -140,17 +140,17 @@ func walk(n *node, f field, visit func(field)) {
 			visit(f)
 		}
 	case n.kind == '[':
-		records := recordsIn(n, f.path)
+		records := recordPositions(n, f.path)
 		keys, distinct := labelKeys(n, records)
 		for i := range n.children {
-			child := below(segment{strconv.Itoa(i), distinct || records[i].is})
-			if records[i].is {
+			child := below(segment{strconv.Itoa(i), distinct || records[i].isKnown})
+			if records[i].isKnown {
 				child.record = records[i]
 			}
 			for _, key := range keys {
 				child.path = append(child.path, segment{n.children[i].label(key), !distinct})
 			}
-			walk(&n.children[i], child, visit)
+			walkFields(&n.children[i], child, visit)
 		}
 	default:
 		var labels []segment
@@ -166,12 +166,12 @@ func walk(n *node, f field, visit func(field)) {
 				child = below(append(slices.Clip(labels), segment{text: c.key})...)
 			} else if m := numberedStep.FindStringSubmatch(c.key); m != nil {
 				step, _ := readStep(m[1])
-				child.path[len(f.path)].optional, child.record = true, record{step: Step{N: step, Says: labelled}, is: true}
+				child.path[len(f.path)].optional, child.record = true, recordPosition{step: Step{N: step, Says: stepLabeled}, isKnown: true}
 			}
 			if !c.isScalar() {
 				child.phase = cmp.Or(phaseOf(c.key), f.phase)
 			}
-			walk(c, child, visit)
+			walkFields(c, child, visit)
 		}
 	}
 }
@@ -195,24 +195,24 @@ func (n *node) label(key string) string {
 	return ""
 }
 
-// recordsIn returns the place of each record of a list in the training. In a history without steps, the order is the place.
-func recordsIn(list *node, path []segment) []record {
+// recordPositions returns the place of each record of a list in the training. In a history without steps, the order is the place.
+func recordPositions(list *node, path []segment) []recordPosition {
 	isHistory := slices.ContainsFunc(path, func(s segment) bool { return strings.Contains(strings.ToLower(s.text), "history") })
-	records := make([]record, len(list.children))
+	records := make([]recordPosition, len(list.children))
 	for i, child := range list.children {
-		r, rank := record{is: isHistory}, len(labels)-1 // the last label may be a length
+		r, rank := recordPosition{isKnown: isHistory}, len(stepLabels)-1 // the last label may be a length
 		for _, c := range child.children {
-			at := slices.Index(labels[:len(labels)-1], strings.ToLower(c.key))
+			at := slices.Index(stepLabels[:len(stepLabels)-1], strings.ToLower(c.key))
 			if at < 0 {
 				continue
 			}
 			number, ok := protocol.ParseNumber(c.text)
-			r.is = r.is || ok
-			if ok && labels[at] == "epoch" {
+			r.isKnown = r.isKnown || ok
+			if ok && stepLabels[at] == "epoch" {
 				r.epoch = number
 			}
 			if n, integral := protocol.Integral(number); ok && integral && at < rank {
-				r.step, rank = Step{N: n, Says: labelled}, at
+				r.step, rank = Step{N: n, Says: stepLabeled}, at
 			}
 		}
 		records[i] = r
@@ -222,15 +222,15 @@ func recordsIn(list *node, path []segment) []record {
 
 // labelKeys returns the keys of the labels that tell the records of a list apart, and reports whether they tell all of them apart.
 // Records of different steps need no label.
-func labelKeys(list *node, records []record) (keys []string, distinct bool) {
+func labelKeys(list *node, records []recordPosition) (keys []string, distinct bool) {
 	count := func(keys []string) int {
 		type identity struct {
-			record
+			recordPosition
 			labels string
 		}
 		seen := map[identity]bool{}
 		for i := range list.children {
-			id := identity{record: records[i]}
+			id := identity{recordPosition: records[i]}
 			for _, key := range keys {
 				id.labels += list.children[i].label(key) + "\n"
 			}
@@ -238,60 +238,60 @@ func labelKeys(list *node, records []record) (keys []string, distinct bool) {
 		}
 		return len(seen)
 	}
-	told := count(nil)
+	groups := count(nil)
 	candidates := []string{"name"}
 	for _, c := range list.children[0].children {
 		candidates = append(candidates, c.key)
 	}
 	for _, key := range candidates {
-		if told == len(records) || len(keys) == maxLabels || slices.ContainsFunc(list.children, func(c node) bool { return c.label(key) == "" }) {
+		if groups == len(records) || len(keys) == maxLabels || slices.ContainsFunc(list.children, func(c node) bool { return c.label(key) == "" }) {
 			continue
 		}
-		if more := count(append(keys, key)); more > told {
-			keys, told = append(keys, key), more
+		if more := count(append(keys, key)); more > groups {
+			keys, groups = append(keys, key), more
 		}
 	}
-	return keys, told == len(records) && (keys != nil || len(records) == 1)
+	return keys, groups == len(records) && (keys != nil || len(records) == 1)
 }
 
 // fieldValue is a value of a document.
 type fieldValue struct {
 	Value
 	field
-	fit    fit
+	fit    pathFit
 	exact  bool // the metric's name is the field's full name
 	absent bool // the field has no number, but may have one in another trial
 	byPath bool // the key alone does not have the metric's name
 }
 
-// fromDocument adds the values of a document, which has a step and a phase from what precedes it.
-func (s *Scanner) fromDocument(root *node, step Step, phase Kind, inline bool) {
+// addDocumentValues adds the values of a document, which has a step and a phase from what precedes it.
+func (s *Scanner) addDocumentValues(root *node, step Step, phase Kind, inline bool) {
 	found := slices.Clone(s.found)
 	saved := s.state
 	phases := s.phases
-	parts := s.parts
+	parts := s.partOffsets
 	bar := s.bar
 	batches := s.batches
-	whole := s.whole
+	whole := s.mayBeRedrawn
 	s.phases = nil
-	s.parts = nil
+	s.partOffsets = nil
 	s.bar = barNone
 	s.batches = ""
-	if own := recordsIn(&node{children: []node{*root}}, nil)[0]; own.step.Says != nothing && !inline {
+	if own := recordPositions(&node{children: []node{*root}}, nil)[0]; own.step.Says != noStep && !inline {
 		step = own.step
 	}
 	matches := map[string][]fieldValue{}
 	var metrics []string // in the order in which they are printed
-	walk(root, field{phase: phase}, func(f field) {
+	walkFields(root, field{phase: phase}, func(f field) {
 		isInlineList := inline && strings.Contains(f.text, ",")
 		if len(f.segments()) == 0 || isInlineList {
 			return
 		}
 		at := step
-		if f.record.is {
+		if f.record.isKnown {
 			at = f.record.step
 		}
-		for _, v := range s.fromField(f, at) {
+		for _, v := range s.fieldValues(f, at) {
 			if matches[v.Metric] == nil {
 				metrics = append(metrics, v.Metric)
 			}
@@ -302,48 +302,48 @@ func (s *Scanner) fromDocument(root *node, step Step, phase Kind, inline bool) {
 	s.found = found
 	s.state = saved
 	s.phases = phases
-	s.parts = parts
+	s.partOffsets = parts
 	s.bar = bar
 	s.batches = batches
-	s.whole = whole
+	s.mayBeRedrawn = whole
 	for _, metric := range metrics {
-		if all := matches[metric]; len(all) > 1 || !inline || all[0].byPath || all[0].record.is {
-			s.found = append(s.found, choose(all)...)
+		if all := matches[metric]; len(all) > 1 || !inline || all[0].byPath || all[0].record.isKnown {
+			s.found = append(s.found, bestFieldValues(all)...)
 		}
 	}
 }
 
-// fromField returns the values that a field has for the metrics. Its key is matched like a name on a line, and its path by segments.
-func (s *Scanner) fromField(f field, step Step) (values []fieldValue) {
-	key, absent := f.path[len(f.path)-1].text, slices.Contains(missing, f.text) || f.text == "None"
+// fieldValues returns the values that a field has for the metrics. Its key is matched like a name on a line, and its path by segments.
+func (s *Scanner) fieldValues(f field, step Step) (values []fieldValue) {
+	key, absent := f.path[len(f.path)-1].text, slices.Contains(missingMarks, f.text) || f.text == "None"
 	if absent {
 		f.text = "nan"
 	}
 	line := strconv.Quote(key) + ": " + f.text
-	if !holdsValue(key) && !slices.ContainsFunc(s.names, func(n name) bool { return n.mayMatch([]byte(key)) }) {
+	if !isValueKey(key) && !slices.ContainsFunc(s.names, func(n metricName) bool { return n.mayMatch([]byte(key)) }) {
 		return nil
 	}
 	s.found = s.found[:0]
 	s.state.Phase = f.phase
 	s.state.Titled = nil
 	if isNumber(f.text) || strings.HasPrefix(f.text, "[") {
-		s.byName(line, step)
+		s.addByName(line, step)
 	}
-	s.others = 0
+	s.claimedCount = 0
 	segments := f.segments()
 	for i := range s.names {
 		n := &s.names[i]
-		how, omitted := n.follows(f.path, true)
-		if how == noFit && holdsValue(key) {
-			how, omitted = n.follows(f.path[:len(f.path)-1], false)
+		how, omitted := n.matchPath(f.path, true)
+		if how == noFit && isValueKey(key) {
+			how, omitted = n.matchPath(f.path[:len(f.path)-1], false)
 		}
 		byPath := !slices.ContainsFunc(s.found, func(v Value) bool { return v.Metric == n.text })
 		if byPath && how != noFit {
-			v := Value{Metric: n.text, Step: step, Kind: Whole, Form: Named | s.out, Line: line}
+			v := Value{Metric: n.text, Step: step, Kind: Whole, Form: Named | s.stream, Line: line}
 			if n.phase == 0 {
-				v.Kind = kindOn(Whole, cmp.Or(lastPhase(omitted), f.phase), step)
+				v.Kind = combineKinds(Whole, cmp.Or(lastPhase(omitted), f.phase), step)
 			}
-			s.add(v, f.text)
+			s.addValue(v, f.text)
 		}
 		for _, v := range s.found {
 			if v.Metric != n.text {
@@ -361,14 +361,14 @@ func (s *Scanner) fromField(f field, step Step) (values []fieldValue) {
 	return values
 }
 
-// choose returns the values of a document that are a metric's: those of one path, in the order of their steps. If several paths match
+// bestFieldValues returns the values of a document that are a metric's: those of one path, in the order of their steps. If several paths match
 // equally well, it returns the values of the first, with the others as rivals.
-func choose(all []fieldValue) (values []Value) {
+func bestFieldValues(all []fieldValue) (values []Value) {
 	better := func(a, b fieldValue) int {
 		if a.exact != b.exact {
-			return cmp.Compare(count(a.exact), count(b.exact))
+			return cmp.Compare(boolToInt(a.exact), boolToInt(b.exact))
 		}
-		return cmp.Or(a.order(b.Kind, b.Form), cmp.Compare(a.fit, b.fit))
+		return cmp.Or(a.compareRank(b.Kind, b.Form), cmp.Compare(a.fit, b.fit))
 	}
 	absent := slices.DeleteFunc(slices.Clone(all), func(v fieldValue) bool { return !v.absent })
 	all = slices.DeleteFunc(all, func(v fieldValue) bool { return v.absent })
@@ -388,9 +388,9 @@ func choose(all []fieldValue) (values []Value) {
 	for _, v := range all {
 		other := v.segments()
 		switch depth := len(parent); {
-		case v.name() == name, v.mean, v.last: // the rule says how several values count
+		case v.name() == name, v.isAveraged, v.keepsLast: // the rule says how several values count
 			v.Label = first.Label
-			if v.mean {
+			if v.isAveraged {
 				v.Label = ""
 			}
 			values = append(values, v.Value)
@@ -401,7 +401,7 @@ func choose(all []fieldValue) (values []Value) {
 		}
 	}
 	for _, v := range absent {
-		if better(v, top) == 0 && len(v.segments()) == len(parent)+1 && v.name() != name && v.Kind != Mean && !v.mean && !v.last {
+		if better(v, top) == 0 && len(v.segments()) == len(parent)+1 && v.name() != name && v.Kind != Mean && !v.isAveraged && !v.keepsLast {
 			rivals, differs = append(rivals, v.Value.path), true
 		}
 	}
@@ -409,11 +409,11 @@ func choose(all []fieldValue) (values []Value) {
 		slices.SortStableFunc(rivals, func(a, b []string) int { return strings.Count(a[0], ".") - strings.Count(b[0], ".") })
 		values[0].rivals = rivals
 	}
-	values[0].reorders = len(values) > 1 && first.record.is && !first.mean
+	values[0].reorders = len(values) > 1 && first.record.isKnown && !first.isAveraged
 	return values
 }
 
-func count(is bool) int {
+func boolToInt(is bool) int {
 	if is {
 		return 1
 	}

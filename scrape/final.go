@@ -16,11 +16,11 @@ import (
 // finalPrefix begins the name of a final value that nothing announces as a test score.
 const finalPrefix = "final_"
 
-// maxWaiting is how many final values a metric can have. More are a curve.
-const maxWaiting = 3
+// maxDeferred is how many final values a metric can have. More are a curve.
+const maxDeferred = 3
 
-// pace is how the values of a series follow the training.
-type pace struct {
+// cadence is how the values of a series follow the training.
+type cadence struct {
 	Stage stage `json:"stage,omitzero"` // of the last value
 	Step  Step  `json:"step,omitzero"`  // of the last value
 	// Current counts the values since the training last advanced, and Most is the largest such count before that.
@@ -31,12 +31,12 @@ type pace struct {
 	// TestsAlways says that the word "test" also announces the points of the curve.
 	TestsAlways bool `json:"tests_always,omitempty"`
 	// Resumed says that the attempt has inherited the series, and has printed no value yet.
-	Resumed bool      `json:"resumed,omitempty"`
-	Waiting []waiting `json:"waiting,omitempty"` // positions share the list
+	Resumed bool            `json:"resumed,omitempty"`
+	Waiting []deferredValue `json:"waiting,omitempty"` // positions share the list
 }
 
-// waiting is a value that is final unless the curve continues.
-type waiting struct {
+// deferredValue is a value that is final unless the curve continues.
+type deferredValue struct {
 	summary
 	Kind   Kind    `json:"kind"`
 	IsTest bool    `json:"test,omitempty"`
@@ -47,29 +47,29 @@ type waiting struct {
 
 // appendPoints appends the points that a value adds to the series of a source, after those that have waited for it.
 func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []protocol.Point {
-	counts, continues := s.preview(v)
+	counts, continues := s.wouldAccept(v)
 	if !counts {
-		if s.crosses(v) && v.order(s.Kind, s.Form) < 0 {
-			return c.cross(points, s, v)
+		if s.isOnOtherStream(v) && v.compareRank(s.Kind, s.Form) < 0 {
+			return c.recordOtherStream(points, s, v)
 		}
-		return c.record(points, s, v)
+		return c.recordValue(points, s, v)
 	}
 
 	// Recording a value may reset the source, so the pace is updated in a copy.
-	var p pace
+	var p cadence
 	if continues {
 		p = s.Pace
 	}
 	wasResumed := p.Resumed
 	followsTestWord := v.stage.Test != 0 && v.stage.Test != p.Stage.Test
-	isExtra := p.count(v, math.Float64frombits(s.Shown.Last)) // overwrites p.Resumed and p.Stage
+	isExtra := p.countValue(v, math.Float64frombits(s.Shown.Last)) // overwrites p.Resumed and p.Stage
 
 	isTest := followsTestWord && !p.TestsAlways
 	isValidation := !followsTestWord && len(p.Waiting) == 0 && isFinalValidation(v.Line)
 	hasDiverged := math.IsNaN(v.Number) || math.IsInf(v.Number, 0)
 	mayBeFinal := continues && (isExtra || isTest) && !isValidation && !hasDiverged
 	if mayBeFinal && p.canDefer(followsTestWord) {
-		p.Waiting = append(slices.Clip(p.Waiting), waiting{
+		p.Waiting = append(slices.Clip(p.Waiting), deferredValue{
 			summary:         v.summary(),
 			Kind:            v.Kind,
 			IsTest:          isTest,
@@ -87,66 +87,66 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 	hadTestWords := p.TestsAlways && s.Values > 1 // before its first value, a script describes its data
 	p.TestsAlways = followsTestWord || hadTestWords || p.hasDeferredTest()
 	points = c.recordDeferred(points, s, v.Metric, p.Waiting, wasResumed)
-	points = c.record(points, s, v)
+	points = c.recordValue(points, s, v)
 	p.Waiting = nil
 	s.Pace = p
 	return points
 }
 
 // canDefer reports whether there is room for another deferred value.
-func (p *pace) canDefer(followsTestWord bool) bool {
+func (p *cadence) canDefer(followsTestWord bool) bool {
 	if p.Most == 0 && !followsTestWord { // a training run of one epoch may have several evaluations
 		return len(p.Waiting) == 0
 	}
-	return len(p.Waiting) < maxWaiting
+	return len(p.Waiting) < maxDeferred
 }
 
-func (p *pace) hasDeferredTest() bool {
-	return slices.ContainsFunc(p.Waiting, func(w waiting) bool { return w.IsTest })
+func (p *cadence) hasDeferredTest() bool {
+	return slices.ContainsFunc(p.Waiting, func(w deferredValue) bool { return w.IsTest })
 }
 
 // recordDeferred appends the points of deferred values, and remembers how far the training had come when each was printed.
-func (c *Choice) recordDeferred(points []protocol.Point, s *Source, metric string, values []waiting, areInherited bool) []protocol.Point {
+func (c *Choice) recordDeferred(points []protocol.Point, s *Source, metric string, values []deferredValue, areInherited bool) []protocol.Point {
 	for _, w := range values {
-		points = c.record(points, s, w.value(metric, w.Kind))
+		points = c.recordValue(points, s, w.value(metric, w.Kind))
 		if len(points) == 0 {
 			continue
 		}
-		late := latePoint{points[len(points)-1], s.place(w.Epoch)}
+		late := latePoint{points[len(points)-1], s.trainingPlace(w.Epoch)}
 		if areInherited { // this attempt has not printed it, so it does not show where the script has resumed
 			late.place = protocol.Nowhere
 		}
-		c.late = append(c.late, late)
+		c.latePoints = append(c.latePoints, late)
 	}
 	return points
 }
 
 // canBeFinal reports whether a value is an evaluation that no rule of the user selects.
 func (v *Value) canBeFinal() bool {
-	isSelected := v.matched || v.last || v.mean
-	isEvaluation := v.Kind > Training && v.Kind != Part && !v.onBar && !v.Partial && !v.guess
-	return v.mayWait && isEvaluation && !isSelected
+	isSelected := v.isFromPattern || v.keepsLast || v.isAveraged
+	isEvaluation := v.Kind > Training && v.Kind != Part && !v.onBar && !v.Partial && !v.isGuess
+	return v.mayBeDeferred && isEvaluation && !isSelected
 }
 
-// preview reports whether a value is an evaluation that would count, and whether it would continue the series instead of replacing it.
-func (s *Source) preview(v *Value) (counts, continues bool) {
+// wouldAccept reports whether a value is an evaluation that would count, and whether it would continue the series instead of replacing it.
+func (s *Source) wouldAccept(v *Value) (counts, continues bool) {
 	if !v.canBeFinal() || s.isAnnouncement(v) {
 		return false, false
 	}
 	source, value := *s, *v
-	counts, _ = source.admit(&value)
+	counts, _ = source.admitRecord(&value)
 	if counts {
-		counts, _ = source.take(&value)
+		counts, _ = source.acceptValue(&value)
 	}
 	return counts, source.Values > 0
 }
 
-// count counts a value, and reports whether its step now has more values than any earlier step. last is the last recorded number.
-func (p *pace) count(v *Value, last float64) (isExtra bool) {
+// countValue counts a value, and reports whether its step now has more values than any earlier step. last is the last recorded number.
+func (p *cadence) countValue(v *Value, last float64) (isExtra bool) {
 	now, before := v.stage, p.Stage
-	hadStep, hasStep := before.isKnown() || p.Step.Says != nothing, now.isKnown() || v.Step.Says != nothing
+	hadStep, hasStep := before.isKnown() || p.Step.Says != noStep, now.isKnown() || v.Step.Says != noStep
 	repeatsEpoch := float64(v.Step.N+1) == before.Epoch
-	hasLaterStep := p.Step.Says != nothing && v.Step.N > p.Step.N && !repeatsEpoch
+	hasLaterStep := p.Step.Says != noStep && v.Step.N > p.Step.N && !repeatsEpoch
 	advanced := now.isAfter(before) || hasLaterStep
 	retraces := p.Resumed && hasStep && (before.isAfter(now) || v.Step.N < p.Step.N || roundsTo(v.Number, last))
 	if retraces && !advanced {
@@ -165,9 +165,9 @@ func (p *pace) count(v *Value, last float64) (isExtra bool) {
 	return !p.Overflowed && (p.Most > 0 || now.Epoch > 0) && p.Current > max(p.Most, 1)
 }
 
-// inherited returns the pace for an attempt that resumes. A longer run does not have the final values at that place. Only in an
+// forResume returns the pace for an attempt that resumes. A longer run does not have the final values at that place. Only in an
 // interrupted first epoch, an unlabeled value is more likely its second evaluation.
-func (p pace) inherited(finished bool) pace {
+func (p cadence) forResume(finished bool) cadence {
 	p.Stage.Test, p.Resumed = 0, true
 	if finished || p.Most > 0 || p.hasDeferredTest() {
 		p.Current, p.Waiting = max(1, p.Current-len(p.Waiting)), nil
@@ -175,14 +175,14 @@ func (p pace) inherited(finished bool) pace {
 	return p
 }
 
-// inferPace completes a source that a released worker has remembered, which knew no pace. It can tell only a curve with one value for each
+// inferCadence completes a source that a released worker has remembered, which knew no pace. It can tell only a curve with one value for each
 // epoch, and perhaps a final one.
-func (s *Source) inferPace() {
-	p := pace{Stage: stage{Epoch: s.Reached}, Current: 1, Most: 1, Resumed: true}
+func (s *Source) inferCadence() {
+	p := cadence{Stage: stage{Epoch: s.Reached}, Current: 1, Most: 1, Resumed: true}
 	if s.Reached == 0 && s.Stepped {
-		p.Stage.Epoch, p.Step = float64(s.Step+1), Step{N: s.Step, Says: told}
+		p.Stage.Epoch, p.Step = float64(s.Step+1), Step{N: s.Step, Says: stepMentioned}
 	}
-	isUnknown := !s.Pace.Stage.isKnown() && s.Pace.Step.Says == nothing
+	isUnknown := !s.Pace.Stage.isKnown() && s.Pace.Step.Says == noStep
 	if isUnknown && p.Stage.Epoch > 0 && math.Abs(float64(s.Values)-p.Stage.Epoch) <= 1 {
 		s.Pace = p
 	}
@@ -212,7 +212,7 @@ func (s Source) Finals(metric string) (finals []Final) {
 		after = slices.Concat(s.Crossing.Values, after)
 	}
 	for _, w := range after {
-		p := protocol.Point{Metric: finalPrefix + metric, Step: s.Step, Value: inUnit(math.Float64frombits(w.Bits), w.Unit, s.Unit)}
+		p := protocol.Point{Metric: finalPrefix + metric, Step: s.Step, Value: convertUnit(math.Float64frombits(w.Bits), w.Unit, s.Unit)}
 		if w.MayBeValidation { // the results say if a final value would choose another winner
 			finals = append(finals, Final{p, w.Place})
 		}

@@ -20,25 +20,25 @@ import (
 // The file is a sequence of blocks, each a line of JSON with the parser's state, followed by the compressed findings. After a crash, a
 // parser continues behind the last complete block. The file is not synced: a crash of the machine also ends the attempt.
 type journal struct {
-	path   string
-	blocks []block
-	recent []finding // those after the blocks
-	size   int       // about how many bytes they take
-	count  int       // of all findings
-	first  int       // the number of the first finding since the stream was truncated
-	sealed []finding // those of the last block, which readers that keep up need next; nil after a restart
+	path             string
+	blocks           []block
+	recent           []lineResult // those after the blocks
+	size             int          // about how many bytes they take
+	count            int          // of all findings
+	first            int          // the number of the first finding since the stream was truncated
+	lastBlockResults []lineResult // those of the last block, which readers that keep up need next; nil after a restart
 }
 
 // block describes a part of the file.
 type block struct {
-	Bytes  int64 `json:"bytes"`
-	Count  int   `json:"count"` // of the findings up to its end
-	First  int   `json:"first,omitempty"`
-	Offset int64 `json:"offset"` // in the stream, up to which it was parsed
-	Page   page  `json:"page"`
+	Bytes  int64     `json:"bytes"`
+	Count  int       `json:"count"` // of the findings up to its end
+	First  int       `json:"first,omitempty"`
+	Offset int64     `json:"offset"` // in the stream, up to which it was parsed
+	Page   scanState `json:"page"`
 
-	end     int64  // in the file
-	pending []byte // its header and content, until they are written
+	end           int64  // in the file
+	unwrittenData []byte // its header and content, until they are written
 }
 
 const (
@@ -46,7 +46,7 @@ const (
 	valueSize = 256 // about how much memory a value or a finding takes without its line
 )
 
-func (j *journal) add(f finding) {
+func (j *journal) add(f lineResult) {
 	j.recent = append(j.recent, f)
 	j.count++
 	if f.Restarted {
@@ -58,11 +58,11 @@ func (j *journal) add(f finding) {
 	}
 }
 
-func (j *journal) isFull() bool    { return j.size >= blockSize }
-func (j *journal) restarted() bool { return j.first > 0 }
+func (j *journal) isFull() bool       { return j.size >= blockSize }
+func (j *journal) wasTruncated() bool { return j.first > 0 }
 
-// last returns the block before the one with an index; a zero block for none.
-func (j *journal) last(index int) block {
+// blockBefore returns the block before the one with an index; a zero block for none.
+func (j *journal) blockBefore(index int) block {
 	if index == 0 {
 		return block{}
 	}
@@ -72,28 +72,28 @@ func (j *journal) last(index int) block {
 // seek returns the number of a finding that is not after the first one at an offset.
 func (j *journal) seek(offset int64) int {
 	i := sort.Search(len(j.blocks), func(i int) bool { return j.blocks[i].First == j.first && j.blocks[i].Offset > offset })
-	return max(j.last(i).Count, j.first)
+	return max(j.blockBefore(i).Count, j.first)
 }
 
-// from returns the findings from the one with a number to the end of its block.
-func (j *journal) from(number int) ([]finding, error) {
+// resultsFrom returns the findings from the one with a number to the end of its block.
+func (j *journal) resultsFrom(number int) ([]lineResult, error) {
 	i := sort.Search(len(j.blocks), func(i int) bool { return j.blocks[i].Count > number })
-	skipped := number - j.last(i).Count
+	skipped := number - j.blockBefore(i).Count
 	switch {
 	case i == len(j.blocks):
 		return slices.Clip(j.recent[skipped:]), nil
-	case i == len(j.blocks)-1 && j.sealed != nil:
-		return j.sealed[skipped:], nil
+	case i == len(j.blocks)-1 && j.lastBlockResults != nil:
+		return j.lastBlockResults[skipped:], nil
 	}
-	found, err := j.read(j.blocks[i])
+	found, err := j.readBlock(j.blocks[i])
 	if err != nil {
 		return nil, fmt.Errorf("read the parsed values in %s: %w", j.path, err)
 	}
 	return found[skipped:], nil
 }
 
-// seal makes a block of the recent findings, and writes all blocks that are not on disk yet.
-func (j *journal) seal(offset int64, state page) error {
+// flushBlock makes a block of the recent findings, and writes all blocks that are not on disk yet.
+func (j *journal) flushBlock(offset int64, state scanState) error {
 	content, err := encodeFindings(j.recent)
 	if err != nil {
 		return err
@@ -103,10 +103,10 @@ func (j *journal) seal(offset int64, state page) error {
 	if err != nil {
 		return err
 	}
-	b.pending, b.Page = slices.Concat(header, []byte("\n"), content), page{}
-	b.end = j.last(len(j.blocks)).end + int64(len(b.pending))
+	b.unwrittenData, b.Page = slices.Concat(header, []byte("\n"), content), scanState{}
+	b.end = j.blockBefore(len(j.blocks)).end + int64(len(b.unwrittenData))
 	j.blocks = append(j.blocks, b)
-	j.sealed = j.recent
+	j.lastBlockResults = j.recent
 	j.recent = nil
 	j.size = 0
 
@@ -115,8 +115,8 @@ func (j *journal) seal(offset int64, state page) error {
 		return err
 	}
 	for i := 0; i < len(j.blocks) && err == nil; i++ {
-		if _, err = f.WriteAt(j.blocks[i].pending, j.last(i).end); err == nil {
-			j.blocks[i].pending = nil
+		if _, err = f.WriteAt(j.blocks[i].unwrittenData, j.blockBefore(i).end); err == nil {
+			j.blocks[i].unwrittenData = nil
 		}
 	}
 	return errors.Join(err, f.Close())
@@ -154,9 +154,9 @@ func (j *journal) load() (last block, err error) {
 	}
 }
 
-func (j *journal) read(b block) ([]finding, error) {
-	if b.pending != nil {
-		return decodeFindings(bytes.NewReader(b.pending[int64(len(b.pending))-b.Bytes:]))
+func (j *journal) readBlock(b block) ([]lineResult, error) {
+	if b.unwrittenData != nil {
+		return decodeFindings(bytes.NewReader(b.unwrittenData[int64(len(b.unwrittenData))-b.Bytes:]))
 	}
 	f, err := os.Open(j.path)
 	if err != nil {
@@ -169,7 +169,7 @@ func (j *journal) read(b block) ([]finding, error) {
 // storedFinding and storedValue add the unexported fields, which gob leaves out. A newer worker may adopt the attempt, so their names
 // and the order of the flags must not change.
 type storedFinding struct {
-	Finding finding
+	Finding lineResult
 	Values  []storedValue
 }
 
@@ -179,15 +179,15 @@ type storedValue struct {
 	Flags    uint
 	Path     []string
 	Rivals   [][]string
-	Entry    *entry
+	Entry    *recordIdentity
 	Stage    stage
 }
 
 func (v *Value) flags() [11]*bool {
-	return [...]*bool{&v.loose, &v.last, &v.mean, &v.named, &v.matched, &v.renamed, &v.onBar, &v.guess, &v.restarts, &v.reorders, &v.mayWait}
+	return [...]*bool{&v.hasLooseLabel, &v.keepsLast, &v.isAveraged, &v.hasKindWord, &v.isFromPattern, &v.isRenamed, &v.onBar, &v.isGuess, &v.restarts, &v.reorders, &v.mayBeDeferred}
 }
 
-func encodeFindings(found []finding) ([]byte, error) {
+func encodeFindings(found []lineResult) ([]byte, error) {
 	stored := make([]storedFinding, len(found))
 	for i, f := range found {
 		stored[i].Finding = f
@@ -213,12 +213,12 @@ func encodeFindings(found []finding) ([]byte, error) {
 	return content.Bytes(), err
 }
 
-func decodeFindings(r io.Reader) ([]finding, error) {
+func decodeFindings(r io.Reader) ([]lineResult, error) {
 	var stored []storedFinding
 	if err := gob.NewDecoder(flate.NewReader(r)).Decode(&stored); err != nil {
 		return nil, err
 	}
-	found := make([]finding, len(stored))
+	found := make([]lineResult, len(stored))
 	for i, f := range stored {
 		values := make([]Value, len(f.Values))
 		for k, s := range f.Values {

@@ -71,8 +71,8 @@ func TestOutputIsParsedOnce(t *testing.T) {
 
 func TestTheJournalKeepsEveryField(t *testing.T) {
 	v := Value{
-		Metric: "m", Number: 1, Unit: "s", Step: Step{N: 1, Says: told, Reached: 2}, Line: "l", At: 1, End: 2, Kind: Whole, Form: Named, Label: "x", Partial: true,
-		stage: stage{1, 2, 3}, path: []string{"a"}, rivals: [][]string{{"b"}}, entry: &entry{Tags: []tag{{Key: "k", Text: "t"}}},
+		Metric: "m", Number: 1, Unit: "s", Step: Step{N: 1, Says: stepMentioned, Reached: 2}, Line: "l", At: 1, End: 2, Kind: Whole, Form: Named, Label: "x", Partial: true,
+		stage: stage{1, 2, 3}, path: []string{"a"}, rivals: [][]string{{"b"}}, entry: &recordIdentity{Tags: []tag{{Key: "k", Text: "t"}}},
 	}
 	for _, flag := range v.flags() {
 		*flag = true
@@ -82,7 +82,7 @@ func TestTheJournalKeepsEveryField(t *testing.T) {
 			t.Errorf("add the field %s to storedValue and to this test", field.Name)
 		}
 	}
-	want := []finding{{Anchor: 1, End: 2, Habits: habits{Block: "fold 1"}, values: []Value{v, v}}}
+	want := []lineResult{{Anchor: 1, End: 2, Habits: streamConventions{Block: "fold 1"}, values: []Value{v, v}}}
 	if got := must(decodeFindings(bytes.NewReader(must(encodeFindings(want))))); !reflect.DeepEqual(got, want) {
 		t.Errorf("decoded %+v, want %+v", got, want)
 	}

@@ -99,8 +99,8 @@ func (x *syntax) advance(line string) (end int, ok bool) {
 	}
 }
 
-// parse returns the document whose tokens [syntax.advance] has accepted. Brackets that are still open at the end count as closed.
-func parse(text string) node {
+// parseDocument returns the document whose tokens [syntax.advance] has accepted. Brackets that are still open at the end count as closed.
+func parseDocument(text string) node {
 	at := 0
 	next := func() (token string) {
 		token, at, _ = nextToken(text, at)
@@ -109,7 +109,7 @@ func parse(text string) node {
 	var value func(token string) node
 	value = func(token string) (n node) {
 		if token != "{" && token != "[" {
-			return scalar(token)
+			return parseScalar(token)
 		}
 		n.kind = token[0]
 		for key, due := "", true; ; {
@@ -120,7 +120,7 @@ func parse(text string) node {
 				due = true
 			case !due: // the rest of a string
 			case n.kind == '{':
-				key, _ = scalar(token).text, next()
+				key, _ = parseScalar(token).text, next()
 				token = next()
 				fallthrough
 			default:
@@ -133,7 +133,7 @@ func parse(text string) node {
 	return value(next())
 }
 
-func scalar(token string) node {
+func parseScalar(token string) node {
 	if token == "" || (token[0] != '"' && token[0] != '\'') {
 		return node{text: token}
 	}

@@ -17,7 +17,7 @@ func FromJSONFile(file string) (text string, ok bool) {
 	if end, ok := x.advance(file); !ok || x.Open != "" || end < len(file) {
 		return "", false
 	}
-	root := withHistories(parse(file), "")
+	root := withHistories(parseDocument(file), "")
 	var b strings.Builder
 	root.write(&b)
 	return b.String() + "\n", true
@@ -53,10 +53,10 @@ func isUnlabelled(list *node) bool {
 	if len(list.children) < 2 || list.key == "history" || slices.ContainsFunc(list.children, func(c node) bool { return c.kind != '{' }) {
 		return false
 	}
-	records := recordsIn(list, nil)
+	records := recordPositions(list, nil)
 	keys, _ := labelKeys(list, records)
 	repeats := slices.ContainsFunc(list.children[0].children, func(c node) bool { return c.key == "fold" || c.key == "seed" })
-	return keys == nil && !records[0].is && !repeats
+	return keys == nil && !records[0].isKnown && !repeats
 }
 
 // write prints a node as JSON, with a line for each member.

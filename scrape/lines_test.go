@@ -23,7 +23,7 @@ func NewLineScanner(rules []Rule) (*LineScanner, error) {
 func (s *LineScanner) Line(line []byte) []protocol.Point {
 	var points []protocol.Point
 	for part := range bytes.FieldsFuncSeq(line, func(r rune) bool { return r == '\r' || r == '\n' }) {
-		before, now := s.held.settle(new(s.finding(part, 0, 0)))
+		before, now := s.held.releaseFinal(new(s.scanLine(part, 0, 0)))
 		points = append(append(points, s.choice.Take(before)...), s.choice.Take(now)...)
 	}
 	points = append(points, s.choice.Take(s.held)...)

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// followed reports whether another number follows the one that a text begins with. It is fast, because it runs for every value.
-func followed(text string) bool {
+// startsWithTwoNumbers reports whether another number follows the one that a text begins with. It is fast, because it runs for every value.
+func startsWithTwoNumbers(text string) bool {
 	end := 0
 	for end < len(text) && (isDigit(text[end]) || strings.IndexByte(".([-", text[end]) >= 0) {
 		end++
@@ -26,8 +26,8 @@ var (
 	separators  = regexp.MustCompile(`, ?|/| +|-`)
 )
 
-// inLists returns where the number of a name begins if both stand in such lists; 0 if they do not.
-func inLists(line string, p place) (from int) {
+// valueInParallelLists returns where the number of a name begins if both stand in such lists; 0 if they do not.
+func valueInParallelLists(line string, p nameMatch) (from int) {
 	m := listsBehind.FindStringSubmatchIndex(line[p.end:])
 	if m == nil {
 		return 0
@@ -44,27 +44,27 @@ func inLists(line string, p place) (from int) {
 	return from
 }
 
-// slashed matches several numbers with slashes between them.
-const slashed = `[-+]?\d[\d.e+-]*%?(?: ?/ ?[-+]?\d[\d.e+-]*%?)+`
+// slashedNumbers matches several numbers with slashes between them.
+const slashedNumbers = `[-+]?\d[\d.e+-]*%?(?: ?/ ?[-+]?\d[\d.e+-]*%?)+`
 
 // The last two patterns match the names in a list with slashes before one of them, and what follows it: acc/loss: 0.93/0.21.
 var (
-	numbersInSlashes = regexp.MustCompile(`^` + slashed)
+	numbersInSlashes = regexp.MustCompile(`^` + slashedNumbers)
 	slashesBefore    = regexp.MustCompile(`(?:[A-Za-z]\w*/)+$`)
-	slashesBehind    = regexp.MustCompile(`^((?:/[A-Za-z]\w*)*)(?: ?[:=] ?| )[(\[]?(` + slashed + `)`)
+	slashesBehind    = regexp.MustCompile(`^((?:/[A-Za-z]\w*)*)(?: ?[:=] ?| )[(\[]?(` + slashedNumbers + `)`)
 )
 
-// alone returns the text of a number in a list without the numbers behind it: 45/50 is no quotient there.
-func alone(text string) string {
+// firstSlashedNumber returns the text of a number in a list without the numbers behind it: 45/50 is no quotient there.
+func firstSlashedNumber(text string) string {
 	if !numbersInSlashes.MatchString(text) {
 		return text
 	}
 	return text[:strings.IndexByte(text, '/')]
 }
 
-// listedIn returns the names that a label lists for the numbers behind it: test_loss and test_acc for Test Loss/Acc, or train_acc and val_acc for
+// expandSlashedLabel returns the names that a label lists for the numbers behind it: test_loss and test_acc for Test Loss/Acc, or train_acc and val_acc for
 // Train/Val acc. It returns any other label as it is.
-func listedIn(label, numbers string) (names []string) {
+func expandSlashedLabel(label, numbers string) (names []string) {
 	count := 0
 	if strings.Contains(label, "/") {
 		count = strings.Count(numbersInSlashes.FindString(numbers), "/")
@@ -104,8 +104,8 @@ func InSlashes(line string, start, end int) (at, names int) {
 	return at + len(line[at:]) - len(strings.TrimLeft(line[at:], " ")), start - len(before)
 }
 
-// besidePhase is where a number begins that has its phase beside it, and the phase.
-type besidePhase struct {
+// phasedNumber is where a number begins that has its phase beside it, and the phase.
+type phasedNumber struct {
 	at   int
 	kind Kind
 }
@@ -116,7 +116,7 @@ func PhasesBefore(line string, start, end int) (from int) {
 	from, n := start, 0
 	for {
 		before := strings.TrimRight(line[:from], " /,&|")
-		word := lastName(before)
+		word := trailingName(before)
 		if word == "" || Phase(word) == 0 {
 			break
 		}
@@ -133,51 +133,51 @@ func PhasesBefore(line string, start, end int) (from int) {
 	return from
 }
 
-// phasesBeside returns the numbers of a name that has several, each with its phase: 0.9 (train), 0.8 (test), or train: 0.9, test: 0.8. It
+// numbersWithPhases returns the numbers of a name that has several, each with its phase: 0.9 (train), 0.8 (test), or train: 0.9, test: 0.8. It
 // returns nothing unless each number has a phase.
-func (s *Scanner) phasesBeside(line string, p place) []besidePhase {
+func (s *Scanner) numbersWithPhases(line string, p nameMatch) []phasedNumber {
 	const gap = 8 // characters between two words
 	phases, numbers, listed := 0, 0, 0
 	for at := PhasesBefore(line, p.start, p.end); ; {
 		start, end := nextWord(line, at)
-		word := wordForm(line[start:end])
+		word := normalizeWord(line[start:end])
 		kind := Phase(word)
 		switch {
 		case kind == 0 && start >= p.start && start < p.end:
 			end = p.end
-		case start == end, start-at > gap, kind == 0 && !beside[word] && !isDigit(line[start]):
+		case start == end, start-at > gap, kind == 0 && !phaseConnectors[word] && !isDigit(line[start]):
 			if phases < 2 || phases != numbers {
 				return nil
 			}
-			return s.beside[:phases]
-		case phases == len(s.beside) && kind != 0, numbers == len(s.beside) && isDigit(line[start]):
+			return s.phasedNumbers[:phases]
+		case phases == len(s.phasedNumbers) && kind != 0, numbers == len(s.phasedNumbers) && isDigit(line[start]):
 			return nil
 		case isDigit(line[start]):
 			for start > at && strings.IndexByte("-+.", line[start-1]) >= 0 {
 				start--
 			}
 			_, length, r := readNumber(line[start:], new(decimalMark))
-			if r != whole {
+			if r != validNumber {
 				return nil
 			}
 			if numbers == 0 {
 				listed = phases
 			}
-			s.beside[numbers].at, end = start, start+length
+			s.phasedNumbers[numbers].at, end = start, start+length
 			numbers++
 			if listed > 1 && numbers == listed {
-				return s.beside[:phases]
+				return s.phasedNumbers[:phases]
 			}
 		case kind != 0:
-			s.beside[phases].kind = kind
+			s.phasedNumbers[phases].kind = kind
 			phases++
 		}
 		at = end
 	}
 }
 
-// beside are words that may stand between a number and its phase.
-var beside = setOf("on the set data split for and in")
+// phaseConnectors are words that may stand between a number and its phase.
+var phaseConnectors = setOf("on the set data split for and in")
 
 // element matches a number in a list, perhaps as np.float64(0.3).
 const element = `(?:[\w.]+\()?(?:[-+]?\.?\d[\d.]*(?:[eE][-+]?\d+)?|nan|NaN|-?inf)\)?`
@@ -187,37 +187,37 @@ var (
 	listBehind = regexp.MustCompile(`^['"]?(?: ?[:=,])? *(?:[\w.]+\()?\[ *` + element + `(?:, *| +)` + element + `[ ,\]]`)
 	// listOfKey matches a whole list behind the key of a dictionary.
 	listOfKey = regexp.MustCompile(`^['"][:,] ?\[(` + element + `(?:, ?` + element + `)+)\]`)
-	// ofTraining matches what shows that the lists of a dictionary have a value for each epoch: a list of losses or epochs, or a
-	// dictionary for each data split. ofParts matches what shows that they do not.
-	ofTraining = regexp.MustCompile(`(?i)history|(?:loss|epoch)\w*['"][:,] ?\[|['"](?:train|val|eval)\w*['"]: ?(?:OrderedDict|\{)`)
-	ofParts    = regexp.MustCompile(`(?i)fold|class(?:es)?(?:\b|_)|\bcv|seed`)
+	// historyMarker matches what shows that the lists of a dictionary have a value for each epoch: a list of losses or epochs, or a
+	// dictionary for each data split. foldMarker matches what shows that they do not.
+	historyMarker = regexp.MustCompile(`(?i)history|(?:loss|epoch)\w*['"][:,] ?\[|['"](?:train|val|eval)\w*['"]: ?(?:OrderedDict|\{)`)
+	foldMarker    = regexp.MustCompile(`(?i)fold|class(?:es)?(?:\b|_)|\bcv|seed`)
 )
 
 // IsList reports whether the text behind a name begins with a list of several numbers. No single one of them is the name's value.
 func IsList(behind string) bool { return listBehind.MatchString(behind) }
 
-// history adds the curve of a metric if its name is a key in the printed history of a training, and reports whether it is:
+// addHistoryValues adds the curve of a metric if its name is a key in the printed history of a training, and reports whether it is:
 // {'loss': [1.5, 1.2], 'val_loss': [1.4, 1.3]}. Any other list may have a value for each class or fold, and is not read.
-func (s *Scanner) history(n *name, line *printedLine, p place) bool {
+func (s *Scanner) addHistoryValues(n *metricName, line *printedLine, p nameMatch) bool {
 	rest := line.text[p.end:]
-	if line.step.Says > told || !strings.Contains(rest[:min(len(rest), len("': ["))], "[") {
+	if line.step.Says > stepMentioned || !strings.Contains(rest[:min(len(rest), len("': ["))], "[") {
 		return false
 	}
 	m := listOfKey.FindStringSubmatchIndex(rest)
-	if m == nil || !ofTraining.MatchString(line.text) || ofParts.MatchString(line.text) {
+	if m == nil || !historyMarker.MatchString(line.text) || foldMarker.MatchString(line.text) {
 		return false
 	}
-	kind, label := s.phrase(line.text, p, Named)
+	kind, label := s.kindFromPrecedingWord(line.text, p, Named)
 	if kind == 0 {
 		return true
 	}
 	form, at := Named, p.end+m[2]
-	if p.similar {
+	if p.isSimilar {
 		form = Similar
 	}
 	for i, number := range strings.Split(rest[m[2]:m[3]], ",") {
-		v := Value{Metric: n.text, Line: line.text, At: at, Step: StepAt(int64(i + 1)), Form: form | s.out, Label: label, restarts: i == 0}
-		s.judge(n, line, p, &v, s.phaseAt(p.start), kind, strings.TrimSpace(number))
+		v := Value{Metric: n.text, Line: line.text, At: at, Step: StepAt(int64(i + 1)), Form: form | s.stream, Label: label, restarts: i == 0}
+		s.classifyAndAdd(n, line, p, &v, s.phaseAt(p.start), kind, strings.TrimSpace(number))
 		at += len(number) + len(",")
 	}
 	return true

@@ -9,7 +9,7 @@ import (
 )
 
 // Recorded chooses which of the values that a logger recorded are points. A metric that the program reports gets none. For a
-// metric that the program prints, [loggerCurve.prevails] decides between the two sources.
+// metric that the program prints, [loggerCurve.isBetterSource] decides between the two sources.
 //
 // A value counts for the name that the program gave to the logger. It also counts for a metric of a rule that
 // has a similar name, as val_acc for Accuracy/var. The names are compared as on a printed line.
@@ -18,18 +18,18 @@ type Recorded struct {
 	// curve replaces printed values.
 	History func(recorded string) []protocol.Point
 
-	names  []name
-	choice *Choice
-	known  map[string][]Value // by recorded name, without number and step
+	names        []metricName
+	choice       *Choice
+	valuesByName map[string][]Value // by recorded name, without number and step
 }
 
 // NewRecorded returns what chooses among the values of loggers. It shares the choice with the readers of the
 // printed output. Rules with a pattern are for printed lines only.
 func NewRecorded(rules []Rule, choice *Choice) *Recorded {
-	r := &Recorded{choice: choice, known: map[string][]Value{}}
+	r := &Recorded{choice: choice, valuesByName: map[string][]Value{}}
 	for _, rule := range rules {
 		if rule.Pattern == "" {
-			r.names = append(r.names, newName(rule.Name))
+			r.names = append(r.names, newMetricName(rule.Name))
 		}
 	}
 	return r
@@ -37,10 +37,10 @@ func NewRecorded(rules []Rule, choice *Choice) *Recorded {
 
 // Take returns the points that a recorded value becomes.
 func (r *Recorded) Take(p protocol.Point) []protocol.Point {
-	known, ok := r.known[p.Metric]
+	known, ok := r.valuesByName[p.Metric]
 	if !ok {
 		known = r.valuesOf(p.Metric)
-		r.known[p.Metric] = known
+		r.valuesByName[p.Metric] = known
 	}
 	values := make([]Value, 0, len(known))
 	var replayed []protocol.Point
@@ -52,8 +52,8 @@ func (r *Recorded) Take(p protocol.Point) []protocol.Point {
 		case s.Kind == Reported:
 		case s.Kind <= Logged && !s.Continued:
 			values = append(values, v)
-		case s.Logger.Name == p.Metric && s.Logger.Values <= maxReplayed && s.Logger.prevails(v.Metric, s, false):
-			replayed = append(replayed, r.replay(s, &v)...)
+		case s.Logger.Name == p.Metric && s.Logger.Values <= maxReplayed && s.Logger.isBetterSource(v.Metric, s, false):
+			replayed = append(replayed, r.replaceWithLoggerCurve(s, &v)...)
 		}
 	}
 	points := r.choice.Take(values)
@@ -66,8 +66,8 @@ func (r *Recorded) Take(p protocol.Point) []protocol.Point {
 // maxReplayed bounds the curve that replaces printed values, because its points are sent in one message.
 const maxReplayed = 10_000
 
-// replay replaces the printed values of a metric with the logger's curve so far, whose last value is v.
-func (r *Recorded) replay(s *Source, v *Value) []protocol.Point {
+// replaceWithLoggerCurve replaces the printed values of a metric with the logger's curve so far, whose last value is v.
+func (r *Recorded) replaceWithLoggerCurve(s *Source, v *Value) []protocol.Point {
 	if r.History == nil {
 		return nil
 	}
@@ -83,8 +83,8 @@ func (r *Recorded) replay(s *Source, v *Value) []protocol.Point {
 	return points
 }
 
-// besideLogger returns the points that a printed value adds while a logger is the source of its metric.
-func (c *Choice) besideLogger(s *Source, v *Value) []protocol.Point {
+// pointsBesideLogger returns the points that a printed value adds while a logger is the source of its metric.
+func (c *Choice) pointsBesideLogger(s *Source, v *Value) []protocol.Point {
 	var printed Source
 	if s.Hidden != nil {
 		printed = *s.Hidden
@@ -92,7 +92,7 @@ func (c *Choice) besideLogger(s *Source, v *Value) []protocol.Point {
 		delete(c.steps, v.Metric) // earlier versions counted the logger's steps
 	}
 	points := c.appendPoints(nil, &printed, v)
-	if len(points) == 0 || s.Logger.prevails(v.Metric, &printed, s.Hidden != nil) {
+	if len(points) == 0 || s.Logger.isBetterSource(v.Metric, &printed, s.Hidden != nil) {
 		s.Hidden = &printed
 		return nil
 	}
@@ -146,10 +146,10 @@ func (l *loggerCurve) add(v *Value) {
 	}
 }
 
-// prevails reports whether the logger's curve is a better source of a metric than its printed values. A logger has every value
+// isBetterSource reports whether the logger's curve is a better source of a metric than its printed values. A logger has every value
 // with all digits, but it may have the loss of each batch under the name that is printed for each epoch. So the curve wins only over
 // prints that are a part of it. holds says that it has won before: prints that are ahead of the logger's file do not change that.
-func (l *loggerCurve) prevails(metric string, printed *Source, holds bool) bool {
+func (l *loggerCurve) isBetterSource(metric string, printed *Source, holds bool) bool {
 	shown := printed.Shown
 	if l.Values < 2 || shown.Values == 0 || shown.Chosen || printed.Kind > Whole {
 		return false
@@ -201,8 +201,8 @@ func (r *Recorded) valuesOf(recorded string) []Value {
 			continue
 		}
 		for _, text := range spelled {
-			for _, p := range n.places(text, "", nil) {
-				if !p.half && p.end == len(text) {
+			for _, p := range n.appendMatches(text, "", nil) {
+				if !p.lacksPhase && p.end == len(text) {
 					kind = max(kind, p.kind)
 				}
 			}

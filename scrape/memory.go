@@ -8,33 +8,35 @@ import (
 // Memory is what the readers of an attempt have learned about its output. A checkpoint stores it as JSON, so that the attempt that resumes
 // selects the same values as an uninterrupted one. It has nothing of the current table, because a new process prints its own.
 type Memory struct {
-	Metrics map[string]remembered `json:"metrics,omitempty"`
-	Streams [2]habits             `json:"streams,omitzero"`
+	Metrics map[string]savedSource `json:"metrics,omitempty"`
+	Streams [2]streamConventions   `json:"streams,omitzero"`
 }
 
-type remembered struct {
+type savedSource struct {
 	Source
-	Rules uint32 `json:"rules"` // see fingerprint
+	Rules uint32 `json:"rules"` // see rulesFingerprint
 }
 
-// habits are the parts of a page that outlast a process.
-type habits struct {
+// streamConventions are the parts of a page that outlast a process.
+type streamConventions struct {
 	Fractions bool        `json:"fractions,omitempty"`
 	Epochless bool        `json:"epochless,omitempty"`
 	Marks     decimalMark `json:"marks,omitempty"`
 	Block     string      `json:"block,omitempty"`
 }
 
-func (p *page) habits() habits { return habits{p.Fractions, p.Epochless, p.Marks, p.Block} }
+func (p *scanState) conventions() streamConventions {
+	return streamConventions{p.Fractions, p.Epochless, p.Marks, p.Block}
+}
 
-func (p *page) recall(h habits) {
+func (p *scanState) restoreConventions(h streamConventions) {
 	p.Fractions = h.Fractions
 	p.Epochless = h.Epochless
 	p.Marks = h.Marks
 	p.Block = h.Block
 }
 
-func (m Memory) habits(stderr bool) habits {
+func (m Memory) conventions(stderr bool) streamConventions {
 	if stderr {
 		return m.Streams[1]
 	}
@@ -44,7 +46,7 @@ func (m Memory) habits(stderr bool) habits {
 // Remember returns what the readers of standard output and standard error have learned. finished says that the script has finished.
 // closed has the metrics whose last point is a closing value, which the next attempt must not inherit.
 func Remember(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed []string) {
-	m = Memory{Metrics: map[string]remembered{}}
+	m = Memory{Metrics: map[string]savedSource{}}
 	for i, r := range readers {
 		m.Streams[i] = r.last.Habits
 		if finished {
@@ -56,16 +58,16 @@ func Remember(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed
 		if s.Kind == 0 || s.Kind == Reported || isOnlyLogged { // the report has all that is known
 			continue
 		}
-		if s.reopen(finished) {
+		if s.dropClosingPoint(finished) {
 			closed = append(closed, metric)
 		}
 		// A trial that continues this one prints a closing summary too. Two summaries would be taken for a better curve.
 		if finished && s.Summary != nil && s.Summary.endsRun() {
 			s.Summary = nil
 		}
-		s.Entry, s.Pace = s.Entry.lasting(), s.Pace.inherited(finished)
-		s.Closing, s.Crossing = nil, crossing{} // only the attempt that printed a point can withhold it
-		m.Metrics[metric] = remembered{s, fingerprint(rules, metric)}
+		s.Entry, s.Pace = s.Entry.withoutProcessTags(), s.Pace.forResume(finished)
+		s.Closing, s.Crossing = nil, otherStream{} // only the attempt that printed a point can withhold it
+		m.Metrics[metric] = savedSource{s, rulesFingerprint(rules, metric)}
 	}
 	return m, closed
 }
@@ -76,24 +78,24 @@ func Recall(readers [2]*Reader, rules []Rule, m Memory) {
 	for i, r := range readers {
 		r.last.Habits = m.Streams[i] // its parser recalls them itself
 	}
-	for metric, then := range m.Metrics {
+	for metric, saved := range m.Metrics {
 		s := readers[0].choice.sources[metric]
 		switch {
-		case s == nil, s.Kind == Reported, then.Rules != fingerprint(rules, metric):
-		case s.Kind == Logged && then.Kind == Logged:
-			s.Hidden = then.Hidden
+		case s == nil, s.Kind == Reported, saved.Rules != rulesFingerprint(rules, metric):
+		case s.Kind == Logged && saved.Kind == Logged:
+			s.Hidden = saved.Hidden
 		case s.Kind == Logged: // the logger's late values have replaced the printed ones
-			s.Hidden = &then.Source
-		case then.Kind != Logged:
-			then.Logger = s.Logger
-			*s = then.Source
-			s.inferPace()
+			s.Hidden = &saved.Source
+		case saved.Kind != Logged:
+			saved.Logger = s.Logger
+			*s = saved.Source
+			s.inferCadence()
 		}
 	}
 }
 
-// fingerprint identifies the rules that may find a metric.
-func fingerprint(rules []Rule, metric string) uint32 {
+// rulesFingerprint identifies the rules that may find a metric.
+func rulesFingerprint(rules []Rule, metric string) uint32 {
 	h := fnv.New32a()
 	for _, r := range rules {
 		if r.Name == metric || r.Pattern != "" {

@@ -12,58 +12,58 @@ import (
 	"swath/internal/datasplit"
 )
 
-// name is a metric that is looked for by its name.
-type name struct {
-	text    string
-	words   []string // of text, as wordForm returns them
-	telling []string // those that tell the name apart
-	tails   [][]byte
-	dot     int   // offset of the last part of a name such as rollout/reward; 0 if the name has one part
-	unit    bool  // it may be the unit behind a number, as ns/op and tokens per second
-	phase   Kind  // that the first word means, as val does in val_loss; 0 if it means none
-	rest    *name // the name without its first word; nil if phase is 0
-	back    *name // the name with its first word at the end, as loss_val for val_loss; nil if phase is 0
+// metricName is a metric that is looked for by its name.
+type metricName struct {
+	text           string
+	words          []string // of text, as normalizeWord returns them
+	keywords       []string // those that tell the name apart
+	suffixes       [][]byte
+	lastPartOffset int         // offset of the last part of a name such as rollout/reward; 0 if the name has one part
+	mayBeUnit      bool        // it may be the unit behind a number, as ns/op and tokens per second
+	phase          Kind        // that the first word means, as val does in val_loss; 0 if it means none
+	withoutPhase   *metricName // the name without its first word; nil if phase is 0
+	withPhaseLast  *metricName // the name with its first word at the end, as loss_val for val_loss; nil if phase is 0
 }
 
-func newName(text string) name {
-	n := name{text: text}
+func newMetricName(text string) metricName {
+	n := metricName{text: text}
 	for from := 0; from < len(text); {
-		start, end := nextPart(text, from)
+		start, end := nextCamelPart(text, from)
 		if start == end {
 			break
 		}
-		n.words = append(n.words, wordForm(text[start:end]))
+		n.words = append(n.words, normalizeWord(text[start:end]))
 		from = end
 	}
-	n.telling = tellingIn(text)
+	n.keywords = distinctiveWords(text)
 	// A line without the end of the last word cannot have the metric. The tail leaves out the
 	// first letter, which may be a capital.
 	if len(n.words) > 0 {
 		tail := strings.TrimSuffix(n.words[len(n.words)-1], "g") // avg is average, too
 		_, size := utf8.DecodeRuneInString(tail)
 		tail = tail[size:]
-		n.tails = [][]byte{[]byte(tail), []byte(strings.ToUpper(tail))}
+		n.suffixes = [][]byte{[]byte(tail), []byte(strings.ToUpper(tail))}
 		if exact := text[max(0, len(text)-len(tail)):]; exact != tail && exact != strings.ToUpper(tail) { // EpRet
-			n.tails = append(n.tails, []byte(exact))
+			n.suffixes = append(n.suffixes, []byte(exact))
 		}
 		if before, is := strings.CutSuffix(tail, "2"); is { // R²
-			n.tails = append(n.tails, []byte(before+"²"))
+			n.suffixes = append(n.suffixes, []byte(before+"²"))
 		}
 		if before := strings.TrimRight(tail, "0123456789"); before != tail { // acc1, Acc@1, Acc-1
-			n.tails = append(n.tails, []byte("@"+tail[len(before):]), []byte("-"+tail[len(before):]))
+			n.suffixes = append(n.suffixes, []byte("@"+tail[len(before):]), []byte("-"+tail[len(before):]))
 		}
 		if m := len(tail) - 1; m > 0 && m < 3 { // IoU, mIoU
-			n.tails = append(n.tails, []byte(tail[m-1:m]+strings.ToUpper(tail[m:])))
+			n.suffixes = append(n.suffixes, []byte(tail[m-1:m]+strings.ToUpper(tail[m:])))
 		}
 	}
-	n.dot = strings.LastIndexByte(text, '/') + 1
-	n.unit = n.dot > 0 || slices.Contains(n.words, "per")
+	n.lastPartOffset = strings.LastIndexByte(text, '/') + 1
+	n.mayBeUnit = n.lastPartOffset > 0 || slices.Contains(n.words, "per")
 	if len(n.words) > 1 {
 		n.phase = Phase(n.words[0])
 		if n.phase != 0 {
-			rest := newName(strings.Join(n.words[1:], "_"))
-			n.rest = &rest
-			n.back = &name{text: rest.text + "_" + n.words[0], words: append(slices.Clone(n.words[1:]), n.words[0])}
+			rest := newMetricName(strings.Join(n.words[1:], "_"))
+			n.withoutPhase = &rest
+			n.withPhaseLast = &metricName{text: rest.text + "_" + n.words[0], words: append(slices.Clone(n.words[1:]), n.words[0])}
 		}
 	}
 	return n
@@ -71,8 +71,8 @@ func newName(text string) name {
 
 // mayMatch reports whether the line may have the metric. It is fast, because it runs for every
 // line.
-func (n *name) mayMatch(line []byte) bool {
-	for _, tail := range n.tails {
+func (n *metricName) mayMatch(line []byte) bool {
+	for _, tail := range n.suffixes {
 		if bytes.Contains(line, tail) {
 			return true
 		}
@@ -82,9 +82,9 @@ func (n *name) mayMatch(line []byte) bool {
 
 // hasSynonymIn reports whether a text names the metric's phase only with another word, such as eval for val. A program that prints
 // both words means different data by them.
-func (n *name) hasSynonymIn(text string) (has bool) {
-	for word := range wordsIn(text[max(0, len(text)-maxQuoted):]) {
-		if wordForm(word) == n.words[0] {
+func (n *metricName) hasSynonymIn(text string) (has bool) {
+	for word := range wordsIn(text[max(0, len(text)-maxExcerpt):]) {
+		if normalizeWord(word) == n.words[0] {
 			return false
 		}
 		has = has || Phase(word) == n.phase
@@ -94,20 +94,20 @@ func (n *name) hasSynonymIn(text string) (has bool) {
 
 // nextWord returns the next word, a run of letters and digits, at or behind an offset.
 func nextWord(s string, from int) (start, end int) {
-	start = skip(s, from, false)
-	return start, skip(s, start, true)
+	start = skipRun(s, from, false)
+	return start, skipRun(s, start, true)
 }
 
 // wordsIn returns the words of a text one by one.
 func wordsIn(text string) iter.Seq[string] {
-	return strings.FieldsFuncSeq(text, func(r rune) bool { return !inWord(r) })
+	return strings.FieldsFuncSeq(text, func(r rune) bool { return !isWordRune(r) })
 }
 
-// tellingIn returns the words of a text that tell it apart from others, in order.
-func tellingIn(text string) (words []string) {
+// distinctiveWords returns the words of a text that tell it apart from others, in order.
+func distinctiveWords(text string) (words []string) {
 	for word := range wordsIn(text) {
-		word = wordForm(word)
-		if !means[word] && !fillers[word] {
+		word = normalizeWord(word)
+		if !meanWords[word] && !fillerWords[word] {
 			words = append(words, word)
 		}
 	}
@@ -116,10 +116,10 @@ func tellingIn(text string) (words []string) {
 }
 
 // NextWord returns where the next word or number begins at or behind an offset, and where it ends. If there is none, both are equal.
-func NextWord(s string, from int) (start, end int) { return nextPart(s, from) }
+func NextWord(s string, from int) (start, end int) { return nextCamelPart(s, from) }
 
-// nextPart is like nextWord, but a word in camel case has several parts: val and Acc in valAcc.
-func nextPart(s string, from int) (start, end int) {
+// nextCamelPart is like nextWord, but a word in camel case has several parts: val and Acc in valAcc.
+func nextCamelPart(s string, from int) (start, end int) {
 	start, end = nextWord(s, from)
 	for i := start + 2; i < end; i++ {
 		if 'A' <= s[i] && s[i] <= 'Z' && isLower(s[i-1]) && isLower(s[i-2]) {
@@ -131,9 +131,9 @@ func nextPart(s string, from int) (start, end int) {
 
 func isLower(c byte) bool { return 'a' <= c && c <= 'z' }
 
-// skip returns the end of the run of word characters that begins at an offset. If word is false,
+// skipRun returns the end of the run of word characters that begins at an offset. If word is false,
 // the run is of other characters.
-func skip(s string, at int, word bool) int {
+func skipRun(s string, at int, word bool) int {
 	for at < len(s) {
 		c := s[at]
 		if c < utf8.RuneSelf {
@@ -144,7 +144,7 @@ func skip(s string, at int, word bool) int {
 			continue
 		}
 		r, size := utf8.DecodeRuneInString(s[at:])
-		if (c != boxDrawing && inWord(r)) != word { // a bar has many of these
+		if (c != boxDrawing && isWordRune(r)) != word { // a bar has many of these
 			return at
 		}
 		at += size
@@ -152,7 +152,7 @@ func skip(s string, at int, word bool) int {
 	return at
 }
 
-func inWord(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+func isWordRune(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 
 // shortWords maps words to the short forms that programs print as well.
 var shortWords = func() map[string]string {
@@ -164,8 +164,8 @@ var shortWords = func() map[string]string {
 	return words
 }()
 
-// wordForm returns the form in which words are compared.
-func wordForm(word string) string {
+// normalizeWord returns the form in which words are compared.
+func normalizeWord(word string) string {
 	word = strings.ToLower(word)
 	if short, is := shortWords[word]; is {
 		return short
@@ -173,12 +173,12 @@ func wordForm(word string) string {
 	return word
 }
 
-// similarAt returns the end of the metric's name if its words stand at an offset of the line. Case
+// matchSimilarAt returns the end of the metric's name if its words stand at an offset of the line. Case
 // does not matter, and a single separator, spaces, or the dot and the space behind an abbreviation, may stand
 // between the words. It returns 0 if other words stand there.
-func (n *name) similarAt(line string, at int) (end int) {
+func (n *metricName) matchSimilarAt(line string, at int) (end int) {
 	for _, word := range n.words {
-		start, stop := nextPart(line, at)
+		start, stop := nextCamelPart(line, at)
 		isApart := start-at > 1 && strings.Trim(strings.TrimPrefix(line[at:start], "."), " ") != ""
 		if start == stop || isApart {
 			return 0
@@ -194,58 +194,58 @@ func (n *name) similarAt(line string, at int) (end int) {
 		}
 		_, end := nextWord(line, stop)
 		hasSuffix := end > stop+1 && strings.IndexByte("@-", line[stop]) >= 0
-		if hasSuffix && isDigit(word[len(word)-1]) && word == wordForm(printed)+line[stop+1:end] {
+		if hasSuffix && isDigit(word[len(word)-1]) && word == normalizeWord(printed)+line[stop+1:end] {
 			printed, stop = word, end // Acc@1 for acc1
 		}
 		hasOtherInitial := printed[0] < utf8.RuneSelf && printed[0]|0x20 != word[0]|0x20
-		if len(printed) > 2*len(word)+8 || hasOtherInitial || wordForm(printed) != word {
+		if len(printed) > 2*len(word)+8 || hasOtherInitial || normalizeWord(printed) != word {
 			return 0
 		}
 		at = stop
 	}
-	if r, _ := utf8.DecodeRuneInString(line[at:]); inWord(r) {
+	if r, _ := utf8.DecodeRuneInString(line[at:]); isWordRune(r) {
 		return 0 // a part of a longer word
 	}
-	return withScore(line, at)
+	return skipScoreSuffix(line, at)
 }
 
-// withScore returns the end of a name with the word that may follow it: f1-score, or f1_score.
-func withScore(line string, at int) int {
+// skipScoreSuffix returns the end of a name with the word that may follow it: f1-score, or f1_score.
+func skipScoreSuffix(line string, at int) int {
 	if end := at + len("-score"); end <= len(line) && (line[at] == '-' || line[at] == '_') && strings.EqualFold(line[at+1:end], "score") {
 		return end
 	}
 	return at
 }
 
-// place is where a metric's name stands on a line.
-type place struct {
+// nameMatch is where a metric's name stands on a line.
+type nameMatch struct {
 	start, end int
-	similar    bool // the name is not exactly the metric's
-	half       bool // only the name without its phase: the line or its block must say val for val_loss
+	isSimilar  bool // the name is not exactly the metric's
+	lacksPhase bool // only the name without its phase: the line or its block must say val for val_loss
 	kind       Kind // Whole, or a lower kind if the name is a part of another one
 }
 
-// places returns the places of the metric's name on the line, from left to right, behind the places so far. In a table's
+// appendMatches returns the places of the metric's name on the line, from left to right, behind the places so far. In a table's
 // section, such as rollout/, the rows have the name without the section.
-func (n *name) places(line, section string, all []place) []place {
+func (n *metricName) appendMatches(line, section string, all []nameMatch) []nameMatch {
 	before := len(all)
 	if n.text == "" {
 		return all
 	}
-	if n.dot > 0 && section == n.text[:n.dot] {
-		last := newName(n.text[n.dot:])
-		all = last.places(line, "", all)
+	if n.lastPartOffset > 0 && section == n.text[:n.lastPartOffset] {
+		last := newMetricName(n.text[n.lastPartOffset:])
+		all = last.appendMatches(line, "", all)
 		if len(all) > before {
 			return all
 		}
 	}
 	add := func(start, end int, similar bool) {
 		kind := Whole
-		if endsInName(line[:start]) && !(n.unit && isDigit(line[start-1])) { // unlike 336.5MB/s
-			kind = inNamespace(line[:start])
+		if endsInName(line[:start]) && !(n.mayBeUnit && isDigit(line[start-1])) { // unlike 336.5MB/s
+			kind = kindFromNamespace(line[:start])
 		}
 		if kind != 0 {
-			all = append(all, place{start, end, similar, false, kind})
+			all = append(all, nameMatch{start, end, similar, false, kind})
 		}
 	}
 	for from := 0; ; {
@@ -255,15 +255,15 @@ func (n *name) places(line, section string, all []place) []place {
 		}
 		start := from + i
 		from = start + len(n.text)
-		if r, _ := utf8.DecodeRuneInString(line[from:]); !inWord(r) && r != '_' {
-			add(start, withScore(line, from), false)
+		if r, _ := utf8.DecodeRuneInString(line[from:]); !isWordRune(r) && r != '_' {
+			add(start, skipScoreSuffix(line, from), false)
 		}
 	}
 	if len(all) > before || len(n.words) == 0 {
 		return all
 	}
 	for start, end := nextWord(line, 0); start < end; start, end = nextWord(line, end) {
-		stop := n.similarAt(line, start)
+		stop := n.matchSimilarAt(line, start)
 		if strings.HasPrefix(line[stop:], "/") {
 			if at, _ := InSlashes(line, start, stop); at == 0 {
 				continue
@@ -275,14 +275,14 @@ func (n *name) places(line, section string, all []place) []place {
 		}
 	}
 	if len(all) == before && n.phase != 0 { // loss_val for val_loss, or else loss
-		all = n.back.places(line, "", all)
+		all = n.withPhaseLast.appendMatches(line, "", all)
 		half := len(all) == before
 		if half {
-			all = n.rest.places(line, "", all)
+			all = n.withoutPhase.appendMatches(line, "", all)
 		}
 		for i := range all[before:] {
-			all[before+i].similar = true
-			all[before+i].half = half
+			all[before+i].isSimilar = true
+			all[before+i].lacksPhase = half
 			all[before+i].kind = Whole
 		}
 	}

@@ -8,13 +8,13 @@ import (
 	"swath/trainer/protocol"
 )
 
-// reading is the result of trying to read a number from a line.
-type reading int
+// numberStatus is the result of trying to read a number from a line.
+type numberStatus int
 
 const (
-	noNumber  reading = iota // something else stands there
-	whole                    // the number was read
-	ambiguous                // digits that have more than one meaning
+	noNumber        numberStatus = iota // something else stands there
+	validNumber                         // the number was read
+	ambiguousNumber                     // digits that have more than one meaning
 )
 
 // decimalMark is the decimal separator that a program prints: '.' or ','. It is 0 until a number of
@@ -24,41 +24,41 @@ type decimalMark byte
 // readValue reads the value that s begins with, in the forms that humans and programs write. The
 // number may be wrapped as tensor(0.31) or np.float64(0.31), be quoted, or have a unit. It is
 // read whole or not at all. end is the offset in s after the value.
-func readValue(s string, m *decimalMark) (v float64, end int, r reading) {
-	rest := unwrap(s)
+func readValue(s string, m *decimalMark) (v float64, end int, r numberStatus) {
+	rest := trimNumberWrapper(s)
 	v, n, r := readNumber(rest, m)
-	if r != whole {
+	if r != validNumber {
 		return 0, 0, r
 	}
 	end = len(s) - len(rest) + n
 	rest = rest[n:]
-	if part, n, is := quotient(rest, v); is {
-		return part, end + n, whole
+	if part, n, is := readFraction(rest, v); is {
+		return part, end + n, validNumber
 	}
-	if seconds, n, is := inSeconds(v, rest); is {
-		return seconds, end + n, whole
+	if seconds, n, is := readDuration(v, rest); is {
+		return seconds, end + n, validNumber
 	}
 	if strings.HasPrefix(rest, "=") {
 		return 0, 0, noNumber // a key: 50=68.60%
 	}
 	if !endsNumber(rest) && !(strings.HasPrefix(rest, "/") && anotherNumber.MatchString(rest) && strings.Contains(s[:end], ".")) {
-		return 0, 0, ambiguous
+		return 0, 0, ambiguousNumber
 	}
-	return v, end, whole
+	return v, end, validNumber
 }
 
 // anotherNumber matches the others of several numbers, as in 0.33/0.21, or the highest possible one, as in 0.91/1.
 var anotherNumber = regexp.MustCompile(`^(?:/[-+]?\d+(?:\.\d+)?)+(?:[^\d./]|$)`)
 
-// spelled matches the rest of a time behind its first number: 0m1.250s, or 0 hours 1 minutes 12 seconds (72.132 seconds).
-var spelled = regexp.MustCompile(`^(?: hours? +(\d+))?(?:m| minutes?) *(\d+(?:\.\d+)?)(?:s| seconds?)\b(?: \((\d+\.\d+) s)?`)
+// durationTail matches the rest of a time behind its first number: 0m1.250s, or 0 hours 1 minutes 12 seconds (72.132 seconds).
+var durationTail = regexp.MustCompile(`^(?: hours? +(\d+))?(?:m| minutes?) *(\d+(?:\.\d+)?)(?:s| seconds?)\b(?: \((\d+\.\d+) s)?`)
 
-// inSeconds reads the rest of a time that begins with v hours or minutes.
-func inSeconds(v float64, rest string) (seconds float64, n int, is bool) {
+// readDuration reads the rest of a time that begins with v hours or minutes.
+func readDuration(v float64, rest string) (seconds float64, n int, is bool) {
 	if !strings.HasPrefix(rest, "m") && !strings.HasPrefix(rest, " hour") && !strings.HasPrefix(rest, " min") {
 		return 0, 0, false
 	}
-	m := spelled.FindStringSubmatch(rest)
+	m := durationTail.FindStringSubmatch(rest)
 	if m == nil || (rest[0] == 'm' && !strings.Contains(m[2], ".")) { // 1m30s
 		return 0, 0, false
 	}
@@ -75,8 +75,8 @@ func inSeconds(v float64, rest string) (seconds float64, n int, is bool) {
 // denominator matches the rest of a fraction such as 9914/10000 or 9914 / 10000.
 var denominator = regexp.MustCompile(`^(?: / |/)(\d+)`)
 
-// quotient reads the denominator of a fraction. part is the numerator.
-func quotient(rest string, part float64) (v float64, n int, is bool) {
+// readFraction reads the denominator of a fraction. part is the numerator.
+func readFraction(rest string, part float64) (v float64, n int, is bool) {
 	hasSlash := strings.HasPrefix(rest, "/") || strings.HasPrefix(rest, " / ")
 	if !hasSlash || part < 0 || part != math.Trunc(part) {
 		return 0, 0, false
@@ -89,16 +89,16 @@ func quotient(rest string, part float64) (v float64, n int, is bool) {
 	return part / of, len(m[0]), of >= part && of > 0
 }
 
-// wrapping matches what programs and Python's libraries print before a number: quotes, and calls such as tensor(0.31) and
+// numberWrapper matches what programs and Python's libraries print before a number: quotes, and calls such as tensor(0.31) and
 // np.float64(0.31).
-var wrapping = regexp.MustCompile("^(?:(?:[\\w.]*\\.)?(?:[Tt]ensor|(?:Device)?[Aa]rray|b?float|u?int|Decimal)[0-9_]*\\(|<tf\\.[^>]*numpy=)?['\"`* $€£]*")
+var numberWrapper = regexp.MustCompile("^(?:(?:[\\w.]*\\.)?(?:[Tt]ensor|(?:Device)?[Aa]rray|b?float|u?int|Decimal)[0-9_]*\\(|<tf\\.[^>]*numpy=)?['\"`* $€£]*")
 
-// unwrap returns s without the quote, bracket or call before its number.
-func unwrap(s string) string {
+// trimNumberWrapper returns s without the quote, bracket or call before its number.
+func trimNumberWrapper(s string) string {
 	if s == "" || isDigit(s[0]) {
 		return s
 	}
-	return unwrapList(s[len(wrapping.FindString(s)):])
+	return unwrapList(s[len(numberWrapper.FindString(s)):])
 }
 
 // unwrapList returns s without the bracket of the list that it begins with, if the list has a single
@@ -117,9 +117,9 @@ func unwrapList(s string) string {
 var numeral = regexp.MustCompile(`^([-+−–﹣－]?)(?:([A-Za-z]+)|(\d+(?:[.,'’٫\x{a0}\x{2009}\x{202f}]\d+)+|\d+\.?|\.\d+(?:[.,]\d+)*)(?:#([A-Z]+)\d*)?([eE][-+−–﹣－]?\d+|[dD][-+−–﹣－]\d+)?)`)
 
 // readNumber reads the number that s begins with. n is its length in bytes.
-func readNumber(s string, m *decimalMark) (v float64, n int, r reading) {
-	if v, n, is := plainNumber(s, m); is {
-		return v, n, whole
+func readNumber(s string, m *decimalMark) (v float64, n int, r numberStatus) {
+	if v, n, is := readPlainNumber(s, m); is {
+		return v, n, validNumber
 	}
 	found := numeral.FindStringSubmatch(s)
 	if found == nil {
@@ -137,21 +137,21 @@ func readNumber(s string, m *decimalMark) (v float64, n int, r reading) {
 	v, is := protocol.ParseNumber(word) // NaN or an infinity
 	if word == "" {
 		digits, r := readDigits(found[3], m)
-		if r != whole {
+		if r != validNumber {
 			return 0, 0, r
 		}
 		if exponent != "" {
-			digits += "e" + minus.Replace(exponent[1:])
+			digits += "e" + asciiMinus.Replace(exponent[1:])
 		}
 		v, is = protocol.ParseNumber(digits)
 	}
 	if !is {
 		return 0, 0, noNumber
 	}
-	if minus.Replace(sign) == "-" {
+	if asciiMinus.Replace(sign) == "-" {
 		v = -v
 	}
-	return v, len(found[0]), whole
+	return v, len(found[0]), validNumber
 }
 
 // isNonFinite reports whether a word is NaN or an infinity. Such a word stands where a number would.
@@ -160,12 +160,12 @@ func isNonFinite(word string) bool {
 	return strings.EqualFold(word, "nan") || strings.EqualFold(word, "inf") || strings.EqualFold(word, "infinity")
 }
 
-// minus replaces the characters that typesetting puts in place of a minus.
-var minus = strings.NewReplacer("−", "-", "–", "-", "﹣", "-", "－", "-")
+// asciiMinus replaces the characters that typesetting puts in place of a minus.
+var asciiMinus = strings.NewReplacer("−", "-", "–", "-", "﹣", "-", "－", "-")
 
-// plainNumber is the fast path for the usual case: a number as most languages print it, and behind it a character that cannot
+// readPlainNumber is the fast path for the usual case: a number as most languages print it, and behind it a character that cannot
 // belong to the number.
-func plainNumber(s string, m *decimalMark) (v float64, n int, is bool) {
+func readPlainNumber(s string, m *decimalMark) (v float64, n int, is bool) {
 	v, n = protocol.ScanNumber(s)
 	hasSuffix := n < len(s) && strings.IndexByte(" )]};|%\"\t,", s[n]) < 0
 	continuesAfterComma := n+1 < len(s) && s[n] == ',' && isDigit(s[n+1])
@@ -182,32 +182,32 @@ func plainNumber(s string, m *decimalMark) (v float64, n int, is bool) {
 }
 
 var (
-	// grouped matches digits in groups of thousands, and separator what stands between them.
-	grouped   = regexp.MustCompile(`^[1-9]\d{0,2}(?:(?:\.\d{3})*|(?:,\d{3})*|(?:['’\x{a0}\x{2009}\x{202f}]\d{3})*)$`)
-	separator = regexp.MustCompile(`\D`)
+	// thousandsGroups matches digits in groups of thousands, and separator what stands between them.
+	thousandsGroups = regexp.MustCompile(`^[1-9]\d{0,2}(?:(?:\.\d{3})*|(?:,\d{3})*|(?:['’\x{a0}\x{2009}\x{202f}]\d{3})*)$`)
+	separator       = regexp.MustCompile(`\D`)
 )
 
 // readDigits returns digits with separators in the syntax of strconv. It stores the decimal separator in m.
-func readDigits(s string, m *decimalMark) (digits string, r reading) {
+func readDigits(s string, m *decimalMark) (digits string, r numberStatus) {
 	marks := separator.FindAllStringIndex(s, -1)
 	if len(marks) == 0 || strings.HasSuffix(s, ".") {
-		return s, whole
+		return s, validNumber
 	}
 	last := marks[len(marks)-1][0]
 	head := s[:last]
 	mark := decimalMark(s[last])
 	single := len(marks) == 1
 	mayBeDecimalMark := (mark == '.' || mark == ',') && (*m == 0 || *m == mark)
-	fraction := mayBeDecimalMark && (single || (grouped.MatchString(head) && strings.IndexByte(head, s[last]) < 0))
-	thousands := grouped.MatchString(s) && *m != mark && (single || mark != '.' || *m == ',') // 1.234.567 may be a version
+	fraction := mayBeDecimalMark && (single || (thousandsGroups.MatchString(head) && strings.IndexByte(head, s[last]) < 0))
+	thousands := thousandsGroups.MatchString(s) && *m != mark && (single || mark != '.' || *m == ',') // 1.234.567 may be a version
 	switch {
 	case fraction && (!thousands || mark == '.'):
 		*m = mark
-		return separator.ReplaceAllString(head, "") + "." + s[last+1:], whole
+		return separator.ReplaceAllString(head, "") + "." + s[last+1:], validNumber
 	case thousands && !fraction:
-		return separator.ReplaceAllString(s, ""), whole
+		return separator.ReplaceAllString(s, ""), validNumber
 	}
-	return "", ambiguous // 1,234 may be 1.234 or 1234
+	return "", ambiguousNumber // 1,234 may be 1.234 or 1234
 }
 
 // endsNumber reports whether a number may end where rest begins. It may end at a unit of

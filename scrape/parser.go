@@ -9,28 +9,28 @@ import (
 	"swath/trainer/protocol"
 )
 
-// finding is what a scanner has found on a line, with the context that a [Reader] needs.
-type finding struct {
+// lineResult is what a scanner has found on a line, with the context that a [Reader] needs.
+type lineResult struct {
 	// Anchor is the offset of the line's first value in the stream, or else that of the line. End is behind the line.
 	Anchor, End int64
 	// Restarted says that the file was truncated, so that offsets count from zero again.
 	Restarted bool
 	Blank     bool
-	Redrawn   bool // see [Scanner.whole]
-	Text      bool // see [page.Text]
+	Redrawn   bool // see [Scanner.mayBeRedrawn]
+	Text      bool // see [scanState.Text]
 	Reached   float64
-	Habits    habits
+	Habits    streamConventions
 
 	values []Value
 }
 
-// finding scans a line that lies between two offsets. Its values are valid until the next call.
-func (s *Scanner) finding(line []byte, start, end int64) finding {
-	f := finding{Anchor: start, End: end, Blank: isBlank(line), values: s.read(line)}
-	f.Redrawn = s.whole
+// scanLine scans a line that lies between two offsets. Its values are valid until the next call.
+func (s *Scanner) scanLine(line []byte, start, end int64) lineResult {
+	f := lineResult{Anchor: start, End: end, Blank: isBlank(line), values: s.findValues(line)}
+	f.Redrawn = s.mayBeRedrawn
 	f.Text = s.state.Text
 	f.Reached = s.state.Reached
-	f.Habits = s.state.habits()
+	f.Habits = s.state.conventions()
 	for i := range f.values {
 		f.values[i].End = end
 	}
@@ -51,7 +51,7 @@ type Parser struct {
 	lines    *protocol.Lines // nil until the journal is loaded
 	scanner  *Scanner
 	journal  journal
-	previous finding // the last one in the journal
+	previous lineResult // the last one in the journal
 	finished bool
 }
 
@@ -78,7 +78,7 @@ func (p *Parser) open() error {
 	if err != nil {
 		return err
 	}
-	p.scanner.resume(last.Page)
+	p.scanner.restoreState(last.Page)
 	p.previous.Redrawn = last.Offset > 0 // a reader may hold values back until the next line
 	p.lines = protocol.PrintedLines(p.path, last.Offset)
 	p.lines.SplitAt(messageAfterBar)
@@ -93,7 +93,7 @@ func (p *Parser) parseLine() error {
 	start := p.lines.Offset()
 	line, restarted, err := p.lines.Next()
 	if restarted {
-		p.journal.add(finding{Restarted: true, Blank: true, Habits: p.previous.Habits})
+		p.journal.add(lineResult{Restarted: true, Blank: true, Habits: p.previous.Habits})
 	}
 	if err != nil {
 		return err
@@ -101,10 +101,10 @@ func (p *Parser) parseLine() error {
 	if restarted {
 		start = 0
 	} else if start == 0 {
-		p.previous.Habits = p.memory().habits(p.stderr)
-		p.scanner.state.recall(p.previous.Habits)
+		p.previous.Habits = p.memory().conventions(p.stderr)
+		p.scanner.state.restoreConventions(p.previous.Habits)
 	}
-	f := p.scanner.finding(line, start, p.lines.Offset())
+	f := p.scanner.scanLine(line, start, p.lines.Offset())
 	if !f.Redrawn {
 		f.values = p.scanner.state.withoutOutranked(f.values)
 	}
@@ -114,14 +114,14 @@ func (p *Parser) parseLine() error {
 	}
 	f.values, p.previous = slices.Clone(f.values), f
 	if p.journal.add(f); p.journal.isFull() {
-		_ = p.journal.seal(p.lines.Offset(), p.scanner.page()) // the block stays in memory, and Save reports the error
+		_ = p.journal.flushBlock(p.lines.Offset(), p.scanner.saveState()) // the block stays in memory, and Save reports the error
 	}
 	return nil
 }
 
 // withoutOutranked drops the values on progress bars once the stream has had a better kind of that metric. No choice would take them, and
 // they would fill the journal.
-func (p *page) withoutOutranked(values []Value) []Value {
+func (p *scanState) withoutOutranked(values []Value) []Value {
 	return slices.DeleteFunc(values, func(v Value) bool {
 		isOutranked := slices.Contains(p.AboveBars, v.Metric)
 		if v.Kind > Running && !isOutranked {
@@ -131,15 +131,15 @@ func (p *page) withoutOutranked(values []Value) []Value {
 	})
 }
 
-// findingsFrom returns some findings, from the one with a number on. If there are none yet, it returns the offset up to which the file is parsed.
-func (p *Parser) findingsFrom(number int) (found []finding, parsed int64, err error) {
+// resultsFrom returns some findings, from the one with a number on. If there are none yet, it returns the offset up to which the file is parsed.
+func (p *Parser) resultsFrom(number int) (found []lineResult, parsed int64, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for err == nil && number >= p.journal.count {
 		err = p.parseLine()
 	}
 	if number < p.journal.count {
-		found, err = p.journal.from(number)
+		found, err = p.journal.resultsFrom(number)
 	}
 	return found, p.lines.Offset(), err
 }
@@ -174,15 +174,15 @@ func (p *Parser) Save(offset int64) (int64, error) {
 	if err := p.parseTo(offset); err != nil {
 		return 0, err
 	}
-	return p.lines.Offset(), errors.Join(p.journal.seal(p.lines.Offset(), p.scanner.page()), p.lines.Close())
+	return p.lines.Offset(), errors.Join(p.journal.flushBlock(p.lines.Offset(), p.scanner.saveState()), p.lines.Close())
 }
 
-// reach makes the parser go as far as the reader of an earlier process did. If that was beyond the last line ending, the program had ended.
-func (p *Parser) reach(offset int64) error {
+// catchUpTo makes the parser go as far as the reader of an earlier process did. If that was beyond the last line ending, the program had ended.
+func (p *Parser) catchUpTo(offset int64) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	err := p.parseTo(offset)
-	hadEnded := err == nil && p.lines.Offset() < offset && !p.journal.restarted()
+	hadEnded := err == nil && p.lines.Offset() < offset && !p.journal.wasTruncated()
 	p.finished = p.finished || hadEnded
 	return err
 }
@@ -193,8 +193,8 @@ func (p *Parser) finish() {
 	p.finished = true
 }
 
-// doubt returns the first line with an ambiguous number; empty for none.
-func (p *Parser) doubt() string {
+// ambiguousLine returns the first line with an ambiguous number; empty for none.
+func (p *Parser) ambiguousLine() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.scanner.state.Doubt

@@ -15,21 +15,21 @@ type segment struct {
 	optional bool
 }
 
-// fit says how well a name matches a path.
-type fit int
+// pathFit says how well a name matches a path.
+type pathFit int
 
 const (
-	noFit      fit = iota
-	partialFit     // the name leaves out some segments
+	noFit      pathFit = iota
+	partialFit         // the name leaves out some segments
 	fullFit
 )
 
 // maxSegments bounds the length of a path that is matched.
 const maxSegments = 32
 
-// follows reports how well the name matches a path, and returns the segments that it leaves out. If needsLast is set, the name must
+// matchPath reports how well the name matches a path, and returns the segments that it leaves out. If needsLast is set, the name must
 // end with the last segment.
-func (n *name) follows(path []segment, needsLast bool) (how fit, omitted []string) {
+func (n *metricName) matchPath(path []segment, needsLast bool) (how pathFit, omitted []string) {
 	if len(path) > maxSegments || len(n.words) == 0 {
 		return noFit, nil
 	}
@@ -45,7 +45,7 @@ func (n *name) follows(path []segment, needsLast bool) (how fit, omitted []strin
 			return false
 		}
 		for i := from; i < len(path); i++ {
-			if length := spelledBy(n.words[word:], path[i].text); length > 0 && match(word+length, i+1) {
+			if length := countMatchingWords(n.words[word:], path[i].text); length > 0 && match(word+length, i+1) {
 				used[i] = true
 				return true
 			}
@@ -67,15 +67,15 @@ func (n *name) follows(path []segment, needsLast bool) (how fit, omitted []strin
 	return fullFit, nil
 }
 
-// spelledBy returns how many of the first words of a name a segment consists of; 0 if it has other words. A name may leave out a
+// countMatchingWords returns how many of the first words of a name a segment consists of; 0 if it has other words. A name may leave out a
 // unit in brackets, and the word score.
-func spelledBy(words []string, text string) (length int) {
+func countMatchingWords(words []string, text string) (length int) {
 	for at := 0; ; length++ {
-		start, end := nextPart(text, at)
+		start, end := nextCamelPart(text, at)
 		if start == end {
 			return length
 		}
-		if word := wordForm(text[start:end]); length == len(words) || word != words[length] {
+		if word := normalizeWord(text[start:end]); length == len(words) || word != words[length] {
 			endsInScore := word == "score" && end == len(text)
 			if endsInScore || text[at:] == text[len(withoutUnit(text)):] {
 				return length
@@ -87,9 +87,9 @@ func spelledBy(words []string, text string) (length int) {
 }
 
 // endsWith reports whether a segment is the end of the name, and not all of it.
-func (n *name) endsWith(text string) bool {
+func (n *metricName) endsWith(text string) bool {
 	for i := 1; i < len(n.words); i++ {
-		if spelledBy(n.words[i:], text) == len(n.words)-i {
+		if countMatchingWords(n.words[i:], text) == len(n.words)-i {
 			return true
 		}
 	}
@@ -104,18 +104,18 @@ func withoutUnit(heading string) string {
 	return heading
 }
 
-// holdsValue reports whether a heading or a key only says that it has the value of its row or record, which a label names.
-func holdsValue(text string) bool {
+// isValueKey reports whether a heading or a key only says that it has the value of its row or record, which a label names.
+func isValueKey(text string) bool {
 	return strings.EqualFold(text, "value") || strings.EqualFold(text, "score") || strings.EqualFold(text, "result")
 }
 
 // phaseOf returns the phase that a segment names, as test_set does. A task such as sst2_dev names none.
 func phaseOf(text string) (phase Kind) {
 	for word := range wordsIn(text) {
-		word = wordForm(word)
+		word = normalizeWord(word)
 		if kind := Phase(word); kind != 0 {
 			phase = kind
-		} else if !fillers[word] {
+		} else if !fillerWords[word] {
 			return 0
 		}
 	}
@@ -135,17 +135,17 @@ func lastPhase(texts []string) Kind {
 // maxRivals bounds the paths that a source remembers beside its own.
 const maxRivals = 15
 
-// noteRivals remembers the paths of other values that the metric's name matches as well as those of the series. counts says that
+// recordRivals remembers the paths of other values that the metric's name matches as well as those of the series. counts says that
 // the value is a point.
-func (s *Source) noteRivals(v *Value, counts bool) {
+func (s *Source) recordRivals(v *Value, counts bool) {
 	isAmongRecords := v.entry != nil && s.Entry != nil && s.Entry.Several
-	if s.Path == nil || v.path == nil || isAmongRecords || v.order(s.Kind, s.Form) != 0 {
+	if s.Path == nil || v.path == nil || isAmongRecords || v.compareRank(s.Kind, s.Form) != 0 {
 		return
 	}
 	rivals := v.rivals
 	switch {
 	case !counts && kindIn(s.Label) == Mean && kindIn(v.Label) == Mean: // the first average stands for the whole table
-	case !counts, v.Step.Says == nothing && !slices.EqualFunc(v.path, s.Path, equalButForDigits):
+	case !counts, v.Step.Says == noStep && !slices.EqualFunc(v.path, s.Path, equalButForDigits):
 		rivals = append([][]string{v.path}, rivals...)
 	}
 	for _, path := range rivals {
@@ -171,9 +171,9 @@ func (s Source) Names(metric string) (names []string) {
 	if s.Path == nil {
 		return nil
 	}
-	paths, n := append([][]string{s.Path}, s.Rivals...), newName(metric)
+	paths, n := append([][]string{s.Path}, s.Rivals...), newMetricName(metric)
 	needless := func(text string) bool { // all paths have it, and the metric's name does not
-		words := newName(text).words
+		words := newMetricName(text).words
 		return len(paths) > 1 && len(words) > 0 && !slices.Contains(n.words, words[0]) && text != s.Path[len(s.Path)-1] &&
 			!slices.ContainsFunc(paths, func(path []string) bool { return !slices.Contains(path, text) })
 	}

@@ -41,7 +41,7 @@ type pattern struct {
 	name, value, step, unit int
 }
 
-func compile(r Rule) (pattern, error) {
+func compileRule(r Rule) (pattern, error) {
 	re, err := regexp.Compile(r.Pattern)
 	if err != nil {
 		return pattern{}, err

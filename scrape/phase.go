@@ -31,12 +31,12 @@ func phaseWord(line string, start, end int) Kind {
 	if strings.ContainsFunc(before, unicode.IsLetter) {
 		begins = strings.ContainsAny(before[len(before)-1:], "|:])>-([") && !endsInName(line[:start])
 	}
-	begins = begins || logLevels[lastName(before)]
+	begins = begins || logLevels[trailingName(before)]
 	if line[end] == '\'' || line[end] == '"' { // {'train': {'acc': 0.9}, 'test': {'acc': 0.8}}, or {"mode": "val", "acc": 0.8}
 		isValue := strings.HasSuffix(strings.TrimRight(strings.TrimRight(before, `'"`), " "), ":")
 		begins = isValue || strings.HasPrefix(strings.ReplaceAll(line[end+1:min(end+4, len(line))], " ", ""), ":{")
 	}
-	titles := titled.MatchString(line[end:])
+	titles := inlineTitle.MatchString(line[end:])
 	if !titles && (!begins || line[end] == '.') {
 		return 0
 	}
@@ -59,9 +59,9 @@ func (s *Scanner) nextPhase(line string, start, end int) Kind {
 	return 0
 }
 
-// titled matches what follows a phase that is a title within a line: results on the test set: loss 0.3, split train. loss 0.3,
+// inlineTitle matches what follows a phase that is a title within a line: results on the test set: loss 0.3, split train. loss 0.3,
 // final test result: {'loss': 0.3}, or time: 3s, test (loss: 0.3).
-var titled = regexp.MustCompile(`^(?: (?:set|split|data|images|samples))?(?:(?: (?i:results?|metrics))? ?: +[A-Za-z{]| ?\.{1,3} [A-Za-z]| ?\([\w@]+[:=])`)
+var inlineTitle = regexp.MustCompile(`^(?: (?:set|split|data|images|samples))?(?:(?: (?i:results?|metrics))? ?: +[A-Za-z{]| ?\.{1,3} [A-Za-z]| ?\([\w@]+[:=])`)
 
 // phaseAt returns the kind of the last phase before an offset of the line, or else that of the block; 0 if there is none.
 func (s *Scanner) phaseAt(at int) Kind {
@@ -77,11 +77,11 @@ func (s *Scanner) phaseAt(at int) Kind {
 // returns 0 if they announce none.
 func kindIn(text string) (kind Kind) {
 	for word := range wordsIn(text) {
-		word = wordForm(word)
+		word = normalizeWord(word)
 		if phase := Phase(word); phase != 0 {
 			return phase
 		}
-		if means[word] {
+		if meanWords[word] {
 			kind = Mean
 		}
 	}
@@ -123,58 +123,58 @@ func endsInName(s string) bool {
 		return isLetter(c) || isDigit(c) || c == '_' || c == '-' || c == '.' || c == '/'
 	}
 	r, _ := utf8.DecodeLastRuneInString(s)
-	return inWord(r)
+	return isWordRune(r)
 }
 
-// inNamespace returns the kind of a metric whose namespace ends the text before its name, as in
+// kindFromNamespace returns the kind of a metric whose namespace ends the text before its name, as in
 // eval/accuracy, val.accuracy or eval-rmse. It returns 0 if the text is part of another metric's name.
-func inNamespace(before string) Kind {
-	word := wordForm(strings.TrimRight(lastName(strings.TrimRight(before, "_/.-")), "0123456789_"))
+func kindFromNamespace(before string) Kind {
+	word := normalizeWord(strings.TrimRight(trailingName(strings.TrimRight(before, "_/.-")), "0123456789_"))
 	switch phase := Phase(word); {
 	case phase == Test:
 		return InTest
-	case phase == Validation, means[word] && !strings.HasSuffix(before, "_"): // avg.loss, or total-time beside time
+	case phase == Validation, meanWords[word] && !strings.HasSuffix(before, "_"): // avg.loss, or total-time beside time
 		return InValidation
-	case phase == 0 && word != best && strings.HasSuffix(before, "/"): // as in charts/SPS
+	case phase == 0 && word != bestLabel && strings.HasSuffix(before, "/"): // as in charts/SPS
 		return Other
 	}
 	return 0
 }
 
-// lastName returns the name that a text ends with.
-func lastName(s string) string {
-	return s[len(strings.TrimRightFunc(s, func(r rune) bool { return inWord(r) || r == '_' })):]
+// trailingName returns the name that a text ends with.
+func trailingName(s string) string {
+	return s[len(strings.TrimRightFunc(s, func(r rune) bool { return isWordRune(r) || r == '_' })):]
 }
 
-// fillers are words that may stand before a metric's name without changing its meaning.
-var fillers = setOf("info debug warning error root main step epoch iter episode " +
+// fillerWords are words that may stand before a metric's name without changing its meaning.
+var fillerWords = setOf("info debug warning error root main step epoch iter episode " +
 	"and with a an the final current result results metrics " +
 	"set data split got has score now s ms it am pm")
 
-// means are words for a value over several others.
-var means = setOf("mean average avg overall total all")
+// meanWords are words for a value over several others.
+var meanWords = setOf("mean average avg overall total all")
 
 // quantifiers are words that stand before of and a metric's name without changing its meaning.
 var quantifiers = setOf("number count amount sum")
 
-// initial are words for a value before the training.
-var initial = setOf("init initial")
+// initialWords are words for a value before the training.
+var initialWords = setOf("init initial")
 
-// best labels the best of several values, such as those so far, and optimal the result of a solver.
-const best, optimal = "best", "optimal"
+// bestLabel labels the best of several values, such as those so far, and optimal the result of a solver.
+const bestLabel, optimalLabel = "best", "optimal"
 
-// phrase returns the kind of a value in view of the word before the metric's name, and that word if
+// kindFromPrecedingWord returns the kind of a value in view of the word before the metric's name, and that word if
 // it may make the name another one: in "mask loss", loss may be another metric than loss alone. It
 // returns 0 if the word certainly does, as in "train loss".
-func (s *Scanner) phrase(line string, p place, form Form) (kind Kind, word string) {
+func (s *Scanner) kindFromPrecedingWord(line string, p nameMatch, form Form) (kind Kind, word string) {
 	before, spaced := strings.CutSuffix(line[:p.start], " ")
 	if p.kind != Whole {
-		return p.kind, lastName(before[:len(before)-1])
+		return p.kind, trailingName(before[:len(before)-1])
 	}
 	if !spaced {
 		return Whole, ""
 	}
-	word = lastName(strings.TrimSuffix(before, "."))
+	word = trailingName(strings.TrimSuffix(before, "."))
 	stem, hyphenated := strings.CutSuffix(before, "-"+word)
 	followsNumber := word != "" && isDigit(word[0])
 	if followsNumber && hyphenated { // an exponent, unlike Top-5 error
@@ -186,54 +186,54 @@ func (s *Scanner) phrase(line string, p place, form Form) (kind Kind, word strin
 	}
 	before = strings.TrimRight(strings.TrimSuffix(before, "."), " ")
 	before = strings.TrimRight(before[:len(before)-len(word)], " ")
-	word = wordForm(word)
-	exact := form == Assigned && !p.similar && line[p.end] == '=' // in prompt eval time = 3, the name is not eval time
-	if word == "data" || word == "set" || word == "batch" {       // training data accuracy
-		if phase := Phase(lastName(before)); phase != 0 {
+	word = normalizeWord(word)
+	exact := form == Assigned && !p.isSimilar && line[p.end] == '=' // in prompt eval time = 3, the name is not eval time
+	if word == "data" || word == "set" || word == "batch" {         // training data accuracy
+		if phase := Phase(trailingName(before)); phase != 0 {
 			word = phaseNames[phase]
 		}
 	}
 	switch phase := Phase(word); {
-	case word == "of" && quantifiers[strings.ToLower(lastName(before))]: // Number of cells: 512
+	case word == "of" && quantifiers[strings.ToLower(trailingName(before))]: // Number of cells: 512
 		return Whole, ""
-	case word == "", fillers[word]:
+	case word == "", fillerWords[word]:
 		return Whole, ""
 	case phase == Training && !exact:
 		return 0, ""
-	case word == optimal:
-		return Other, optimal
-	case word == best, (phase != 0 || means[word]) && strings.EqualFold(lastName(before), best):
-		return Other, best
-	case means[word]:
+	case word == optimalLabel:
+		return Other, optimalLabel
+	case word == bestLabel, (phase != 0 || meanWords[word]) && strings.EqualFold(trailingName(before), bestLabel):
+		return Other, bestLabel
+	case meanWords[word]:
 		return Mean, ""
 	case phase != 0: // the EMA val loss is not the val loss
-		if of := subjectWord(lastName(before)); !endsPair(before, word) {
+		if of := subjectWord(trailingName(before)); !isValueOfPair(before, word) {
 			return phase, of
 		}
 		return phase, ""
-	case exact && word != "adj", endsPair(before, word):
+	case exact && word != "adj", isValueOfPair(before, word):
 		return Whole, ""
 	case form == Spaced:
 		return 0, ""
 	}
 	if strings.HasSuffix(before, "-") { // Micro-averaged
-		word = wordForm(lastName(before[:len(before)-1])) + "-" + word
+		word = normalizeWord(trailingName(before[:len(before)-1])) + "-" + word
 	}
 	return Other, word
 }
 
-// endsPair reports whether a word behind a text is the value of a pair, as in device: cpu and saved=False, or the unit of a
+// isValueOfPair reports whether a word behind a text is the value of a pair, as in device: cpu and saved=False, or the unit of a
 // time. Behind words such as INFO: it is none.
-func endsPair(text, word string) bool {
+func isValueOfPair(text, word string) bool {
 	key, is := strings.CutSuffix(text, ":")
-	key = strings.ToLower(lastName(key))
-	endsDuration := text != "" && isDigit(text[len(text)-1]) && isTime(word)
-	followsKey := is && key != "" && !hasDigit(key) && !fillers[key] && Phase(key) == 0
+	key = strings.ToLower(trailingName(key))
+	endsDuration := text != "" && isDigit(text[len(text)-1]) && isTimeUnit(word)
+	followsKey := is && key != "" && !hasDigit(key) && !fillerWords[key] && Phase(key) == 0
 	return strings.HasSuffix(text, "=") || endsDuration || followsKey
 }
 
 // endsInMantissa reports whether a text ends with a number up to the sign of its exponent, as "lr: 1.5e" does.
 func endsInMantissa(text string) bool {
-	digits, has := strings.CutSuffix(strings.ToLower(lastName(text)), "e")
-	return has && (isCount(digits) || (digits == "" && strings.HasSuffix(text[:len(text)-1], ".")))
+	digits, has := strings.CutSuffix(strings.ToLower(trailingName(text)), "e")
+	return has && (isAllDigits(digits) || (digits == "" && strings.HasSuffix(text[:len(text)-1], ".")))
 }

@@ -7,27 +7,27 @@ import (
 	"strings"
 )
 
-// bar is the kind of progress bar that a line shows.
-type bar int
+// barKind is the kind of progress bar that a line shows.
+type barKind int
 
 const (
-	barNone bar = iota
-	barLive     // drawn again and again, with the values so far
-	barPart     // for a part of an epoch, with values of that part
-	barOpen     // a live one that does not know its end: 10it [00:01, 8.1it/s, loss=0.3]
+	barNone barKind = iota
+	barLive         // drawn again and again, with the values so far
+	barPart         // for a part of an epoch, with values of that part
+	barOpen         // a live one that does not know its end: 10it [00:01, 8.1it/s, loss=0.3]
 )
 
-// isCount reports whether a text has nothing but digits.
-func isCount(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
+// isAllDigits reports whether a text has nothing but digits.
+func isAllDigits(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
 
-// barOn returns the kind of progress bar on a line. Keras writes 100/100 ━━━ 2s - loss: 0.3 for the whole epoch, and a
+// classifyBar returns the kind of progress bar on a line. Keras writes 100/100 ━━━ 2s - loss: 0.3 for the whole epoch, and a
 // line like it for each part that is done. For a whole epoch, all is the number of its batches.
-func barOn(line string) (kind bar, all string) {
+func classifyBar(line string) (kind barKind, all string) {
 	done, rest, _ := strings.Cut(strings.TrimLeft(line, " "), "/")
 	all, behind, _ := strings.Cut(rest, " ")
-	counts := isCount(done) && (isCount(all) || all == "Unknown") && strings.IndexAny(strings.TrimLeft(behind, " "), "━[-") == 0
+	counts := isAllDigits(done) && (isAllDigits(all) || all == "Unknown") && strings.IndexAny(strings.TrimLeft(behind, " "), "━[-") == 0
 	if !counts {
-		done, all, counts = countAtEnd(line)
+		done, all, counts = trailingBarCount(line)
 	}
 	if counts {
 		if len(done) < len(all) || (len(done) == len(all) && done < all) { // Keras may end with 27/26
@@ -45,14 +45,14 @@ func barOn(line string) (kind bar, all string) {
 	return barNone, ""
 }
 
-// countAtEnd returns the count of a bar that prints it after its values: [==>...] Loss: 0.3 3/8
-func countAtEnd(line string) (done, all string, is bool) {
+// trailingBarCount returns the count of a bar that prints it after its values: [==>...] Loss: 0.3 3/8
+func trailingBarCount(line string) (done, all string, is bool) {
 	line = strings.TrimSpace(line)
 	if !strings.HasPrefix(line, "[=") && !strings.HasPrefix(line, "[>") {
 		return "", "", false
 	}
 	done, all, _ = strings.Cut(line[strings.LastIndexByte(line, ' ')+1:], "/")
-	return done, all, isCount(done) && isCount(all)
+	return done, all, isAllDigits(done) && isAllDigits(all)
 }
 
 // Passes tells apart the bars of an epoch that have their count at the end. Such bars have no label: the first is the training, and
@@ -61,7 +61,7 @@ type Passes int64
 
 // Phase returns [Test] if a line shows the bar of an evaluation, and otherwise 0. epoch is the current epoch plus one; 0 for none.
 func (p *Passes) Phase(line string, epoch int64) Kind {
-	done, all, is := countAtEnd(line)
+	done, all, is := trailingBarCount(line)
 	switch {
 	case !is || epoch == 0:
 	case *p == Passes(epoch):
@@ -72,18 +72,18 @@ func (p *Passes) Phase(line string, epoch int64) Kind {
 	return 0
 }
 
-// partial reports whether the values on a line stand on a progress bar and are not final yet. On a bar that counts
+// hasPartialValues reports whether the values on a line stand on a progress bar and are not final yet. On a bar that counts
 // batches, the values are final when the bar is full. On a bar that counts epochs, the final values of an epoch are the
 // first ones that the bar shows with the next count.
-func (s *Scanner) partial(line string) bool {
+func (s *Scanner) hasPartialValues(line string) bool {
 	if s.bar != barLive {
 		return s.bar != barNone
 	}
-	done, all := progress(line)
+	done, all := barProgress(line)
 	if done == all {
 		return false
 	}
-	if !overEpochs.MatchString(line) {
+	if !epochBar.MatchString(line) {
 		return true
 	}
 	count := done + "/" + all
@@ -93,31 +93,31 @@ func (s *Scanner) partial(line string) bool {
 }
 
 var (
-	counted = regexp.MustCompile(`^.*[|━\]] *(?:\S+ )?(\d+)/(\d+)\b`)
-	share   = regexp.MustCompile(`(?:^|[^=.\d])(\d+)%`)
-	// overEpochs matches a bar whose label says that it counts epochs (Epochs: 30%|), or whose unit does (2.5s/epoch). In
+	barCount   = regexp.MustCompile(`^.*[|━\]] *(?:\S+ )?(\d+)/(\d+)\b`)
+	barPercent = regexp.MustCompile(`(?:^|[^=.\d])(\d+)%`)
+	// epochBar matches a bar whose label says that it counts epochs (Epochs: 30%|), or whose unit does (2.5s/epoch). In
 	// contrast, Epoch 3: 30%| is a bar over the batches of an epoch.
-	overEpochs = regexp.MustCompile(`(?i)epochs?[ :]*(?:\d+%\||━)|epochs?/s|/epoch`)
+	epochBar = regexp.MustCompile(`(?i)epochs?[ :]*(?:\d+%\||━)|epochs?/s|/epoch`)
 )
 
-// progress returns the count of a bar, such as 45 and 100. A bar that shows none is taken for full.
-func progress(line string) (done, all string) {
-	if m := counted.FindStringSubmatch(line); m != nil {
+// barProgress returns the count of a bar, such as 45 and 100. A bar that shows none is taken for full.
+func barProgress(line string) (done, all string) {
+	if m := barCount.FindStringSubmatch(line); m != nil {
 		return m[1], m[2]
 	}
-	if m := share.FindStringSubmatch(line); m != nil {
+	if m := barPercent.FindStringSubmatch(line); m != nil {
 		return m[1], "100"
 	}
 	return "", ""
 }
 
-// barItself matches what a progress bar says about itself: its share, its count, its times and its speed.
-var barItself = regexp.MustCompile(`\d+%(?:\|[^|]*\|| [━─╸╺]+)(?: *[\d.]+\w*/[\d.]+\w*)?(?:[ \[<,]*(?:[\d:?]*[:?][\d:?]*|[\d.?]+ ?\w*/\w+|[\d.]+s\b))*`)
+// barStatus matches what a progress bar says about itself: its share, its count, its times and its speed.
+var barStatus = regexp.MustCompile(`\d+%(?:\|[^|]*\|| [━─╸╺]+)(?: *[\d.]+\w*/[\d.]+\w*)?(?:[ \[<,]*(?:[\d:?]*[:?][\d:?]*|[\d.?]+ ?\w*/\w+|[\d.]+s\b))*`)
 
 // BarOn returns the part of a line in which a progress bar describes its own progress. Both offsets are 0 if there is none.
 func BarOn(line string) (from, to int) {
 	if strings.Contains(line, "%") {
-		if at := barItself.FindStringIndex(line); at != nil {
+		if at := barStatus.FindStringIndex(line); at != nil {
 			return at[0], at[1]
 		}
 	}
@@ -126,8 +126,8 @@ func BarOn(line string) (from, to int) {
 
 // Partial reports whether a line shows a progress bar that is not full.
 func Partial(line string) bool {
-	kind, _ := barOn(line)
-	done, all := progress(line)
+	kind, _ := classifyBar(line)
+	done, all := barProgress(line)
 	return kind == barPart || (kind != barNone && done != all)
 }
 
@@ -136,11 +136,11 @@ type heldValues []Value
 
 func isBlank(line []byte) bool { return len(bytes.Trim(line, " \b")) == 0 }
 
-// settle returns the values that are final: those of an earlier line that have become final, and those on this line. A bar
+// releaseFinal returns the values that are final: those of an earlier line that have become final, and those on this line. A bar
 // over the batches of an epoch may be drawn twice when it is full, with and without the validation. A bar that does not
 // know its end is drawn again and again. Their values are held back until another line follows, so that each epoch counts
 // once.
-func (h *heldValues) settle(line *finding) (before, now []Value) {
+func (h *heldValues) releaseFinal(line *lineResult) (before, now []Value) {
 	values := line.values
 	if (len(*h) == 0 && !line.Redrawn) || line.Blank {
 		return nil, values
@@ -166,22 +166,22 @@ var (
 )
 
 // inSanityCheck reports whether a line belongs to a sanity check: the line says so, or the last progress bar did.
-func (p *page) inSanityCheck(line []byte) bool {
-	says := (bytes.Contains(line, []byte("anity")) || bytes.Contains(line, []byte("ANITY"))) && sanityCheck.Match(line)
-	if !says && !p.Sanity {
+func (p *scanState) inSanityCheck(line []byte) bool {
+	isMentioned := (bytes.Contains(line, []byte("anity")) || bytes.Contains(line, []byte("ANITY"))) && sanityCheck.Match(line)
+	if !isMentioned && !p.Sanity {
 		return false
 	}
-	if kind, _ := barOn(string(line)); kind != barNone {
-		p.Sanity = says
+	if kind, _ := classifyBar(string(line)); kind != barNone {
+		p.Sanity = isMentioned
 	} else if laterEpoch.Match(line) {
 		p.Sanity = false
 	}
-	return says || p.Sanity
+	return isMentioned || p.Sanity
 }
 
 // WithoutSanityCheck returns a program's output without the lines of a sanity check, whose values are those of the untrained model.
 func WithoutSanityCheck(text string) string {
-	var p page
+	var p scanState
 	var kept strings.Builder
 	for line := range strings.Lines(text) {
 		if !p.inSanityCheck([]byte(line)) {

@@ -14,13 +14,13 @@ type Reader struct {
 	parser *Parser
 	choice *Choice
 
-	ahead  []finding // fetched, but not read yet
-	number int       // of the finding after those
-	from   int64     // findings before this offset are skipped
-	last   finding   // that was read
-	offset int64     // behind the last line whose values were returned
-	held   heldValues
-	behind []Value // of the line behind a bar, after the values of the bar were returned
+	lookahead  []lineResult // fetched, but not read yet
+	number     int          // of the finding after those
+	from       int64        // findings before this offset are skipped
+	last       lineResult   // that was read
+	offset     int64        // behind the last line whose values were returned
+	heldBack   heldValues
+	nextValues []Value // of the line behind a bar, after the values of the bar were returned
 
 	limit   int64 // see Until and StopAfter
 	final   bool  // no line follows the end of the file, or the limit
@@ -37,26 +37,26 @@ func (p *Parser) NewReader(from Position, choice *Choice) (*Reader, error) {
 // is complete, or if there is no rule; a later call may find one. Any other error means that the file cannot be read.
 func (r *Reader) Next() ([]protocol.Point, error) {
 	for !r.Idle() && !r.stopped {
-		values := r.behind
-		r.behind = nil
+		values := r.nextValues
+		r.nextValues = nil
 		if values == nil {
 			f, parsed, err := r.peek()
 			if err != nil {
 				return nil, err
 			}
 			if f == nil || f.Anchor >= r.limit || (f.End > r.limit && !r.final) {
-				return r.end(f, parsed)
+				return r.flushAtEnd(f, parsed)
 			}
-			earlier, now := r.held.settle(f)
+			earlier, now := r.heldBack.releaseFinal(f)
 			values = now
 			if len(earlier) > 0 {
 				values = earlier
-				r.behind = append([]Value{}, now...)
+				r.nextValues = append([]Value{}, now...)
 				r.offset = r.last.End
 			}
-			r.last, r.ahead = *f, r.ahead[1:]
+			r.last, r.lookahead = *f, r.lookahead[1:]
 		}
-		if r.behind == nil && len(r.held) == 0 {
+		if r.nextValues == nil && len(r.heldBack) == 0 {
 			r.offset = r.last.End
 		}
 		if points := r.choice.Take(slices.Clone(values)); len(points) > 0 { // readers share the values, and a choice changes them
@@ -67,17 +67,17 @@ func (r *Reader) Next() ([]protocol.Point, error) {
 }
 
 // peek returns the next finding. If there is none yet, it returns the offset up to which the file is parsed.
-func (r *Reader) peek() (f *finding, parsed int64, err error) {
-	for ; ; r.ahead = r.ahead[1:] {
-		if len(r.ahead) == 0 {
-			if r.ahead, parsed, err = r.parser.findingsFrom(r.number); errors.Is(err, io.EOF) {
+func (r *Reader) peek() (f *lineResult, parsed int64, err error) {
+	for ; ; r.lookahead = r.lookahead[1:] {
+		if len(r.lookahead) == 0 {
+			if r.lookahead, parsed, err = r.parser.resultsFrom(r.number); errors.Is(err, io.EOF) {
 				return nil, parsed, nil
 			} else if err != nil {
 				return nil, 0, err
 			}
-			r.number += len(r.ahead)
+			r.number += len(r.lookahead)
 		}
-		f = &r.ahead[0]
+		f = &r.lookahead[0]
 		if f.Restarted {
 			r.from = 0
 		}
@@ -87,23 +87,23 @@ func (r *Reader) peek() (f *finding, parsed int64, err error) {
 	}
 }
 
-// end is Next at the limit or at the present end of the file. next is the finding after the limit; nil for none.
-func (r *Reader) end(next *finding, parsed int64) ([]protocol.Point, error) {
+// flushAtEnd is Next at the limit or at the present end of the file. next is the finding after the limit; nil for none.
+func (r *Reader) flushAtEnd(next *lineResult, parsed int64) ([]protocol.Point, error) {
 	var values []Value
 	switch isLimited := r.limit < math.MaxInt64; {
 	case r.final && isLimited:
-		values = r.held
-		r.held = nil
+		values = r.heldBack
+		r.heldBack = nil
 		r.offset = r.limit
-	case r.final, !isLimited && len(r.held) == 0:
-		values = r.held
-		r.held = nil
+	case r.final, !isLimited && len(r.heldBack) == 0:
+		values = r.heldBack
+		r.heldBack = nil
 		r.offset = max(parsed, r.from)
 	case isLimited:
 		// A script may save right after it has drawn a full bar, so its values count even if no line shows that the bar is over.
-		values = slices.DeleteFunc(slices.Clone(r.held), func(v Value) bool { return v.Partial })
+		values = slices.DeleteFunc(slices.Clone(r.heldBack), func(v Value) bool { return v.Partial })
 		if next != nil {
-			if earlier, _ := r.held.settle(next); len(earlier) > 0 {
+			if earlier, _ := r.heldBack.releaseFinal(next); len(earlier) > 0 {
 				values = earlier
 			}
 		}
@@ -127,7 +127,7 @@ func (r *Reader) Until(offset int64) { r.limit, r.final = offset, true }
 // Repeat is Until for the position of an earlier reader, which may have been in another process.
 func (r *Reader) Repeat(to Position) error {
 	r.Until(to.Offset)
-	return r.parser.reach(to.Offset)
+	return r.parser.catchUpTo(to.Offset)
 }
 
 // StopAfter makes Next return io.EOF at the first line that ends after an offset. The reader cannot continue afterward.
@@ -148,7 +148,9 @@ type Position struct {
 
 // Position returns how far the file has been read: up to the first line whose values are held back. It leaves out the state of
 // the choice, which two readers share.
-func (r *Reader) Position() Position { return Position{Offset: r.offset, Doubt: r.parser.doubt()} }
+func (r *Reader) Position() Position {
+	return Position{Offset: r.offset, Doubt: r.parser.ambiguousLine()}
+}
 
 // Close closes the file. Other readers of the parser open it again.
 func (r *Reader) Close() error { return r.parser.closeFile() }
@@ -176,11 +178,11 @@ func ReadAll(rules []Rule, stdout, stderr io.Reader) (points []protocol.Point, s
 		if err != nil || s.Idle() {
 			return nil, nil, err
 		}
-		s.ended = true
+		s.hasWholeOutput = true
 		var held heldValues
 		err = eachLine(stream, func(line []byte, start, end int64) {
-			f := s.finding(line, start, end)
-			earlier, now := held.settle(&f)
+			f := s.scanLine(line, start, end)
+			earlier, now := held.releaseFinal(&f)
 			take(earlier)
 			take(now)
 		})
@@ -188,7 +190,7 @@ func ReadAll(rules []Rule, stdout, stderr io.Reader) (points []protocol.Point, s
 			return nil, nil, err
 		}
 		take(held)
-		take(s.clear())
+		take(s.resolveAmbiguous())
 	}
 	return points, choice.Sources(), nil
 }

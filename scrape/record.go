@@ -23,7 +23,7 @@ const maxTags = 12
 type flatRecord struct {
 	tags    []tag
 	numbers []numberField
-	stepped bool // it has its own step, so it is a point of a curve whatever its tags are
+	hasStep bool // it has its own step, so it is a point of a curve whatever its tags are
 }
 
 type numberField struct {
@@ -56,7 +56,7 @@ var (
 // add adds a field. The text is as printed, and begins at an offset of the line. Only fields of the record itself can be tags.
 func (r *flatRecord) add(key, text string, at int, nested bool) {
 	word := ""
-	for start, end := nextPart(key, 0); start < end; start, end = nextPart(key, end) {
+	for start, end := nextCamelPart(key, 0); start < end; start, end = nextCamelPart(key, end) {
 		word = key[start:end]
 	}
 	word = strings.ToLower(word)
@@ -65,12 +65,12 @@ func (r *flatRecord) add(key, text string, at int, nested bool) {
 	case bare == "":
 	case len(bare) >= len("2026-03-01T12:30") && isDigit(bare[0]) && strings.Contains(bare, ":"): // a timestamp skips the slow checks
 	case counterKeys[word] && hasDigit(bare):
-		r.stepped = true
+		r.hasStep = true
 	case !isLabel(bare), strings.Contains(text, "(") && bare == text: // tensor(0.4)
 		r.numbers = append(r.numbers, numberField{key, text, at})
 	case hasDigit(bare) && numberedText.MatchString(bare):
-		r.stepped = true
-	case nested, len(r.tags) == maxTags, len(bare) > 64, incidentalKeys[word], incidentalTexts[wordForm(bare)], phaseOf(bare) != 0:
+		r.hasStep = true
+	case nested, len(r.tags) == maxTags, len(bare) > 64, incidentalKeys[word], incidentalTexts[normalizeWord(bare)], phaseOf(bare) != 0:
 	case !strings.ContainsAny(bare, `0123456789/.~\!? `) || !incidentalForm.MatchString(bare):
 		r.tags = append(r.tags, tag{key, bare})
 	}
@@ -95,14 +95,14 @@ func hasTextField(line string) bool {
 
 func isQuote(c byte) bool { return c == '"' || c == '\'' }
 
-// recordOn returns the fields of the object on a line, or else its pairs.
-func recordOn(line string) (r flatRecord) {
+// parseRecord returns the fields of the object on a line, or else its pairs.
+func parseRecord(line string) (r flatRecord) {
 	if len(line) > maxRow || !hasTextField(line) {
 		return r
 	}
 	open := strings.IndexByte(line, '{')
 	if open < 0 {
-		return pairsOn(line)
+		return parseKeyValuePairs(line)
 	}
 	depth, key, previous := 0, "", ""
 	for at := open; ; {
@@ -129,8 +129,8 @@ func recordOn(line string) (r flatRecord) {
 	}
 }
 
-// pairsOn returns the fields that a line has as key=value.
-func pairsOn(line string) (r flatRecord) {
+// parseKeyValuePairs returns the fields that a line has as key=value.
+func parseKeyValuePairs(line string) (r flatRecord) {
 	for at := 0; ; {
 		i := strings.IndexByte(line[at:], '=')
 		if i < 0 {
@@ -158,31 +158,31 @@ func pairsOn(line string) (r flatRecord) {
 	}
 }
 
-// inRecord finds the metrics on a line that may be a record. words is the line as names are looked for in it, and step is that of words.
-func (s *Scanner) inRecord(line, words string, step Step) {
+// readRecordLine finds the metrics on a line that may be a record. words is the line as names are looked for in it, and step is that of words.
+func (s *Scanner) readRecordLine(line, words string, step Step) {
 	var r flatRecord
 	if s.bar == barNone {
-		r = recordOn(line)
+		r = parseRecord(line)
 	}
 	if r.tags == nil {
-		s.byName(words, step)
+		s.addByName(words, step)
 		return
 	}
 	// The step may also stand before the fields: Epoch 3: task=sums acc=0.4.
-	if !r.stepped && step.Says >= told {
-		r.stepped = step.Says > told || s.state.Epoch == 0 || mayHaveEpoch([]byte(line))
+	if !r.hasStep && step.Says >= stepMentioned {
+		r.hasStep = step.Says > stepMentioned || s.state.Epoch == 0 || mayHaveEpoch([]byte(line))
 	}
 	all := s.names
 	var full []Value
-	var short []name
+	var short []metricName
 	for i := range all {
-		if s.byFullName(&all[i], &r, line, step); len(s.found) == 0 {
+		if s.addByFullName(&all[i], &r, line, step); len(s.found) == 0 {
 			short = append(short, all[i])
 		}
 		full, s.found = append(full, s.found...), s.found[:0]
 	}
 	s.names = short // a full name must not take the number away from a short one
-	s.byName(words, step)
+	s.addByName(words, step)
 	s.names = all
 	for i := range s.found {
 		v := &s.found[i]
@@ -193,14 +193,14 @@ func (s *Scanner) inRecord(line, words string, step Step) {
 			return f.at <= v.At && v.At < f.at+len(f.text)
 		})
 		if at >= 0 {
-			r.mark(v, r.numbers[at].key)
+			r.tagValue(v, r.numbers[at].key)
 		}
 	}
 	s.found = append(s.found, full...)
 }
 
-// byFullName adds the value that a name selects by a tag of the record and a key, as sums/acc does.
-func (s *Scanner) byFullName(n *name, r *flatRecord, line string, step Step) {
+// addByFullName adds the value that a name selects by a tag of the record and a key, as sums/acc does.
+func (s *Scanner) addByFullName(n *metricName, r *flatRecord, line string, step Step) {
 	path := make([]segment, len(r.tags), len(r.tags)+1)
 	for i, t := range r.tags {
 		path[i].text = t.Text
@@ -209,9 +209,9 @@ func (s *Scanner) byFullName(n *name, r *flatRecord, line string, step Step) {
 	for _, f := range r.numbers {
 		how, omitted := noFit, []string(nil)
 		if n.endsWith(f.key) {
-			how, omitted = n.follows(append(path, segment{text: f.key}), true)
+			how, omitted = n.matchPath(append(path, segment{text: f.key}), true)
 		} else if strings.EqualFold(f.key, "value") { // {"metric": "acc", "value": 0.4}
-			how, omitted = n.follows(path, false)
+			how, omitted = n.matchPath(path, false)
 		}
 		if how != noFit && len(omitted) < len(path) {
 			matches = append(matches, f)
@@ -221,24 +221,24 @@ func (s *Scanner) byFullName(n *name, r *flatRecord, line string, step Step) {
 		return
 	}
 	f := matches[0]
-	v := Value{Metric: n.text, Step: step, Kind: Whole, Form: Named | s.out, Line: line, At: f.at}
+	v := Value{Metric: n.text, Step: step, Kind: Whole, Form: Named | s.stream, Line: line, At: f.at}
 	if n.phase == 0 {
-		v.Kind = kindOn(Whole, s.phaseAt(f.at), step)
+		v.Kind = combineKinds(Whole, s.phaseAt(f.at), step)
 	}
-	r.mark(&v, f.key)
-	s.others = 0
-	s.add(v, f.text)
+	r.tagValue(&v, f.key)
+	s.claimedCount = 0
+	s.addValue(v, f.text)
 }
 
-// mark gives a value the tags of its record.
-func (r *flatRecord) mark(v *Value, key string) {
-	if !r.stepped && r.tags != nil {
-		v.entry = &entry{Tags: r.tags, Key: key}
+// tagValue gives a value the tags of its record.
+func (r *flatRecord) tagValue(v *Value, key string) {
+	if !r.hasStep && r.tags != nil {
+		v.entry = &recordIdentity{Tags: r.tags, Key: key}
 	}
 }
 
-// markDocument gives the values at the top level of a document the tags beside them.
-func markDocument(root *node, values []Value) {
+// tagDocumentValues gives the values at the top level of a document the tags beside them.
+func tagDocumentValues(root *node, values []Value) {
 	var r flatRecord
 	for _, c := range root.children {
 		if root.kind == '{' && c.isScalar() {
@@ -248,13 +248,13 @@ func markDocument(root *node, values []Value) {
 	for i := range values {
 		v := &values[i]
 		if v.rivals == nil && slices.ContainsFunc(r.numbers, func(f numberField) bool { return slices.Equal(v.path, []string{f.key}) }) {
-			r.mark(v, v.path[0])
+			r.tagValue(v, v.path[0])
 		}
 	}
 }
 
-// entry identifies a value among those of several records. It is replaced and never changed, because positions share it.
-type entry struct {
+// recordIdentity identifies a value among those of several records. It is replaced and never changed, because positions share it.
+type recordIdentity struct {
 	Tags []tag  `json:"tags"`
 	Key  string `json:"key"`
 	Rank Rank   `json:"rank,omitempty"`
@@ -263,7 +263,7 @@ type entry struct {
 	Several bool `json:"several,omitempty"`
 }
 
-func (e *entry) path() (path []string) {
+func (e *recordIdentity) path() (path []string) {
 	for _, t := range e.Tags {
 		path = append(path, t.Text)
 	}
@@ -273,37 +273,37 @@ func (e *entry) path() (path []string) {
 // processKeys are words of keys whose text may change when a trial resumes.
 var processKeys = setOf("host hostname node worker device gpu job pid run trial session attempt")
 
-// lasting returns the entry without the tags that describe a process, so that a resumed curve is no rival of its own beginning.
-func (e *entry) lasting() *entry {
+// withoutProcessTags returns the entry without the tags that describe a process, so that a resumed curve is no rival of its own beginning.
+func (e *recordIdentity) withoutProcessTags() *recordIdentity {
 	if e == nil {
 		return nil
 	}
 	kept := *e
 	kept.Tags = slices.DeleteFunc(slices.Clone(e.Tags), func(t tag) bool {
-		return slices.ContainsFunc(newName(t.Key).words, func(word string) bool { return processKeys[word] })
+		return slices.ContainsFunc(newMetricName(t.Key).words, func(word string) bool { return processKeys[word] })
 	})
 	return &kept
 }
 
 // differsFrom reports whether two records have different texts under a key. total says that the entry's text is a word such as average.
-func (e *entry) differsFrom(other *entry) (differs, total bool) {
+func (e *recordIdentity) differsFrom(other *recordIdentity) (differs, total bool) {
 	for _, t := range e.Tags {
 		if i := slices.IndexFunc(other.Tags, func(o tag) bool { return o.Key == t.Key }); i >= 0 && !slices.Contains(other.Tags, t) {
-			differs, total = true, total || means[wordForm(t.Text)]
+			differs, total = true, total || meanWords[normalizeWord(t.Text)]
 		}
 	}
 	return differs, total
 }
 
-// admit reports whether a value may be of the series in view of its record, and returns the entry that the source has afterward. The
+// admitRecord reports whether a value may be of the series in view of its record, and returns the entry that the source has afterward. The
 // first record counts and the others are its rivals, unless one is their total. Tags that change from epoch to epoch are no rivals.
-func (s *Source) admit(v *Value) (admitted bool, kept *entry) {
+func (s *Source) admitRecord(v *Value) (admitted bool, kept *recordIdentity) {
 	rank := rankOf(v.Kind, v.Form)
-	isOutranked := v.order(s.Kind, s.Form) < 0 || (s.Entry != nil && rank < s.Entry.Rank)
-	if v.entry == nil || v.last || v.mean || isOutranked {
+	isOutranked := v.compareRank(s.Kind, s.Form) < 0 || (s.Entry != nil && rank < s.Entry.Rank)
+	if v.entry == nil || v.keepsLast || v.isAveraged || isOutranked {
 		return true, s.Entry
 	}
-	own := &entry{Tags: v.entry.Tags, Key: v.entry.Key, Rank: rank, Step: v.Step.N}
+	own := &recordIdentity{Tags: v.entry.Tags, Key: v.entry.Key, Rank: rank, Step: v.Step.N}
 	if s.Entry == nil || rank > s.Entry.Rank || (!s.Entry.Several && v.Step.N != s.Entry.Step) {
 		return true, own
 	}

@@ -17,15 +17,15 @@ type tableRow struct {
 	index  string    // its first label or its number, as printed
 }
 
-// missing are the texts in place of a number that a row does not have.
-var missing = []string{"N/A", "n/a", "NA", "null", "-"}
+// missingMarks are the texts in place of a number that a row does not have.
+var missingMarks = []string{"N/A", "n/a", "NA", "null", "-"}
 
 func isLabel(cell string) bool {
-	return strings.ContainsFunc(cell, unicode.IsLetter) && !isNumber(cell) && !slices.Contains(missing, cell)
+	return strings.ContainsFunc(cell, unicode.IsLetter) && !isNumber(cell) && !slices.Contains(missingMarks, cell)
 }
 
-// labelled returns a row with its labels. If the row has a label of its own, empty cells before it repeat the labels above them.
-func (t *table) labelled(line string, cells []Cell, index string) tableRow {
+// labelRow returns a row with its labels. If the row has a label of its own, empty cells before it repeat the labels above them.
+func (t *table) labelRow(line string, cells []Cell, index string) tableRow {
 	r := tableRow{cells: cells, index: index}
 	add := func(text string, first bool) {
 		first = first && !t.Steps
@@ -37,14 +37,14 @@ func (t *table) labelled(line string, cells []Cell, index string) tableRow {
 	}
 	var margin []Cell // the words before the first heading
 	if t.split(line) == nil {
-		margin = slices.DeleteFunc(wordsOf(line), func(w Cell) bool { return w.To > t.Headings[0].From || w.Text == cells[0].Text })
+		margin = slices.DeleteFunc(wordCells(line), func(w Cell) bool { return w.To > t.Headings[0].From || w.Text == cells[0].Text })
 	}
 	if len(margin) > 0 {
 		if i := slices.IndexFunc(t.Margin, func(w Cell) bool { return w.From == margin[0].From }); i > 0 {
 			margin = slices.Concat(t.Margin[:i], margin)
 		}
 	}
-	for _, c := range phrases(margin) {
+	for _, c := range joinAdjacentWords(margin) {
 		add(c.Text, true)
 	}
 	texts := make([]string, len(cells))
@@ -61,8 +61,10 @@ func (t *table) labelled(line string, cells []Cell, index string) tableRow {
 	return r
 }
 
-// lacks reports whether a cell says that the row has no number there.
-func (r *tableRow) lacks(column int) bool { return slices.Contains(missing, r.cells[column].Text) }
+// isMissing reports whether a cell says that the row has no number there.
+func (r *tableRow) isMissing(column int) bool {
+	return slices.Contains(missingMarks, r.cells[column].Text)
+}
 
 // hasGaps reports whether cells without a number are a row nevertheless, and not the headings of another table. Such a row names a
 // group, or has marks in place of its numbers. named says that the cells have the name of a metric, as headings do.
@@ -72,7 +74,7 @@ func (t *table) hasGaps(cells []Cell, named bool) bool {
 	}
 	for i, c := range cells {
 		namesGroup := !named && t.Lined && c.Text == "" && t.Headings[i].Text != "" && cells[0].Text != ""
-		if slices.Contains(missing, c.Text) || namesGroup {
+		if slices.Contains(missingMarks, c.Text) || namesGroup {
 			return true
 		}
 	}
@@ -89,23 +91,23 @@ func (r *tableRow) names() (texts []string) {
 	return texts
 }
 
-// describe sets the kind and the label of a value from the labels of its row that the metric's name leaves out.
-func (s *Scanner) describe(v *Value, omitted []string) {
+// classifyByLabels sets the kind and the label of a value from the labels of its row that the metric's name leaves out.
+func (s *Scanner) classifyByLabels(v *Value, omitted []string) {
 	kind := Whole
 	if s.state.Table.Steps {
-		kind, v.loose = cmp.Or(lastPhase(omitted), Whole), true // a label may be a status that changes from step to step
+		kind, v.hasLooseLabel = cmp.Or(lastPhase(omitted), Whole), true // a label may be a status that changes from step to step
 	} else if len(omitted) > 0 {
 		kind = cmp.Or(kindIn(omitted[0]), lastPhase(omitted), Single)
 	}
-	v.Kind, v.Label = kindOn(kind, s.phaseAt(0), v.Step), strings.Join(omitted, " ")
+	v.Kind, v.Label = combineKinds(kind, s.phaseAt(0), v.Step), strings.Join(omitted, " ")
 }
 
 // addCell adds the value in a cell of a row.
 func (s *Scanner) addCell(r *tableRow, column int, v Value) {
 	headings := s.state.Table.Headings
-	v.At, v.Unit = r.cells[column].at, cmp.Or(timeIn(headings[column].Text), timeIn(headings[0].Text))
-	if t := &s.state.Table; v.Kind == Single && v.path != nil && !v.mean && !v.last {
-		if r.lacks(column) && t.Gaps[v.Metric] == nil {
+	v.At, v.Unit = r.cells[column].at, cmp.Or(timeUnitIn(headings[column].Text), timeUnitIn(headings[0].Text))
+	if t := &s.state.Table; v.Kind == Single && v.path != nil && !v.isAveraged && !v.keepsLast {
+		if r.isMissing(column) && t.Gaps[v.Metric] == nil {
 			t.Gaps = maps.Clone(t.Gaps) // positions share it
 			if t.Gaps == nil {
 				t.Gaps = map[string][]string{}
@@ -115,27 +117,27 @@ func (s *Scanner) addCell(r *tableRow, column int, v Value) {
 			v.rivals = append(v.rivals, gap)
 		}
 	}
-	s.add(v, r.cells[column].Text)
+	s.addValue(v, r.cells[column].Text)
 }
 
-// fromRow adds the metric's value in a row. The name may be that of a column, of a label, or of both together.
-func (s *Scanner) fromRow(n *name, r *tableRow, v Value) {
+// addRowValue adds the metric's value in a row. The name may be that of a column, of a label, or of both together.
+func (s *Scanner) addRowValue(n *metricName, r *tableRow, v Value) {
 	v.Metric = n.text
-	if !s.inColumn(n, r, v) && !s.atCrossing(n, r, v) {
-		s.behindLabel(n, r, v)
+	if !s.addByColumn(n, r, v) && !s.addByRowAndColumn(n, r, v) {
+		s.addByRowLabel(n, r, v)
 	}
 }
 
-// inColumn adds the values under headings that are the metric's name, and reports whether there is such a heading.
-func (s *Scanner) inColumn(n *name, r *tableRow, v Value) bool {
+// addByColumn adds the values under headings that are the metric's name, and reports whether there is such a heading.
+func (s *Scanner) addByColumn(n *metricName, r *tableRow, v Value) bool {
 	labels := r.names()
-	if s.describe(&v, labels); labels == nil && r.index != "" && !s.state.Table.Steps {
+	if s.classifyByLabels(&v, labels); labels == nil && r.index != "" && !s.state.Table.Steps {
 		v.Kind = Single
 		v.Label = strings.Trim(r.index, "0123456789.,%/ ") // rows that are numbered are one series
 	}
 	under := ""
 	for i, h := range slices.Backward(s.state.Table.Headings) {
-		kind := n.kindUnder(h.Text)
+		kind := n.kindUnderHeading(h.Text)
 		if kind == 0 {
 			continue
 		}
@@ -153,30 +155,30 @@ func (s *Scanner) inColumn(n *name, r *tableRow, v Value) bool {
 	return under != ""
 }
 
-// atCrossing adds the value whose labels and column make up the metric's name, and reports whether there is one. The column may come
+// addByRowAndColumn adds the value whose labels and column make up the metric's name, and reports whether there is one. The column may come
 // first. The name may also be a paraphrase, as macro_f1 is of macro avg and f1-score.
-func (s *Scanner) atCrossing(n *name, r *tableRow, v Value) bool {
+func (s *Scanner) addByRowAndColumn(n *metricName, r *tableRow, v Value) bool {
 	if len(n.words) < 2 || len(r.labels) == 0 {
 		return false
 	}
-	if alone, _ := n.follows(r.labels, false); alone != noFit {
+	if alone, _ := n.matchPath(r.labels, false); alone != noFit {
 		return false
 	}
 	before := len(s.found)
 	for i, h := range slices.Backward(s.state.Table.Headings) {
 		column, v := []segment{{text: h.Text}}, v
-		how, omitted := n.follows(slices.Concat(r.labels, column), true)
+		how, omitted := n.matchPath(slices.Concat(r.labels, column), true)
 		reversed := how == noFit
 		if reversed {
-			how, omitted = n.follows(slices.Concat(column, r.labels), false)
+			how, omitted = n.matchPath(slices.Concat(column, r.labels), false)
 		}
 		switch {
 		case how != noFit:
-			if s.describe(&v, omitted); reversed && s.state.Table.hasColumn(r.index) {
+			if s.classifyByLabels(&v, omitted); reversed && s.state.Table.hasColumn(r.index) {
 				v.Kind = Training // in a confusion matrix, another cell has the name in the usual order
 			}
-		case n.madeOf(r.index, h.Text):
-			s.describe(&v, nil)
+		case n.isMadeOf(r.index, h.Text):
+			s.classifyByLabels(&v, nil)
 		default:
 			continue
 		}
@@ -190,38 +192,38 @@ func (t *table) hasColumn(heading string) bool {
 	return slices.ContainsFunc(t.Headings, func(h Cell) bool { return h.Text == heading })
 }
 
-// behindLabel adds the value of a row whose labels have the metric's name.
-func (s *Scanner) behindLabel(n *name, r *tableRow, v Value) {
-	how, omitted := n.follows(r.labels, false)
+// addByRowLabel adds the value of a row whose labels have the metric's name.
+func (s *Scanner) addByRowLabel(n *metricName, r *tableRow, v Value) {
+	how, omitted := n.matchPath(r.labels, false)
 	if i := slices.IndexFunc(r.names(), n.matchesRow); i >= 0 {
 		omitted = slices.Delete(r.names(), i, i+1)
 	} else if how == noFit {
 		return
 	}
-	s.describe(&v, omitted)
+	s.classifyByLabels(&v, omitted)
 	headings, before := s.state.Table.Headings, len(s.found)
 	at := func(i int) []string { return append(r.names(), headings[i].Text) }
 	var columns []int // that may have the value
 	for i, h := range slices.Backward(headings) {
 		v := v
 		switch kind := kindIn(h.Text); {
-		case !isNumber(r.cells[i].Text) && !r.lacks(i), isStep(h.Text):
-		case holdsValue(h.Text):
+		case !isNumber(r.cells[i].Text) && !r.isMissing(i), isStepName(h.Text):
+		case isValueKey(h.Text):
 			v.path = r.names()
 			s.addCell(r, i, v)
 		case kind != 0: // the column says of which data the value is
 			v.Kind, v.path = kind, at(i)
 			s.addCell(r, i, v)
-		case !r.lacks(i) && !accompanies(h.Text) && (i > 0 || r.cells[0].Text != r.labels[0].text):
+		case !r.isMissing(i) && !isAuxiliaryHeading(h.Text) && (i > 0 || r.cells[0].Text != r.labels[0].text):
 			columns = slices.Insert(columns, 0, i)
 		}
 	}
 	if mean, first := meanOfFolds(headings, r.cells); first >= 0 {
 		v.At, v.path = first, r.names() // a printed mean is better
-		s.add(v, strconv.FormatFloat(mean, 'g', 12, 64))
+		s.addValue(v, strconv.FormatFloat(mean, 'g', 12, 64))
 	}
-	if len(s.found) == before && len(columns) > 0 && r.labelsFirst() {
-		v.Form, v.path = Named|s.out, at(columns[0])
+	if len(s.found) == before && len(columns) > 0 && r.hasLabelsFirst() {
+		v.Form, v.path = Named|s.stream, at(columns[0])
 		for _, i := range columns[1:] {
 			v.rivals = append(v.rivals, at(i))
 		}
@@ -229,22 +231,22 @@ func (s *Scanner) behindLabel(n *name, r *tableRow, v Value) {
 	}
 }
 
-// labelsFirst reports whether no label follows a number. Otherwise the line may be a sentence with numbers that happens to fit the columns.
-func (r *tableRow) labelsFirst() bool {
+// hasLabelsFirst reports whether no label follows a number. Otherwise the line may be a sentence with numbers that happens to fit the columns.
+func (r *tableRow) hasLabelsFirst() bool {
 	first := slices.IndexFunc(r.cells[1:], func(c Cell) bool { return isNumber(c.Text) })
 	return !slices.ContainsFunc(r.cells[first+1:], func(c Cell) bool { return isLabel(c.Text) || len(strings.Fields(c.Text)) > 3 })
 }
 
-// companions are the first words of headings whose numbers describe the value in another column.
-var companions = []string{"", "std", "stdev", "stddev", "stderr", "sd", "se", "ci", "support", "count", "n", "version"}
+// auxiliaryHeadings are the first words of headings whose numbers describe the value in another column.
+var auxiliaryHeadings = []string{"", "std", "stdev", "stddev", "stderr", "sd", "se", "ci", "support", "count", "n", "version"}
 
-func accompanies(heading string) bool {
+func isAuxiliaryHeading(heading string) bool {
 	start, end := nextWord(heading, 0)
-	return slices.Contains(companions, strings.ToLower(heading[start:end]))
+	return slices.Contains(auxiliaryHeadings, strings.ToLower(heading[start:end]))
 }
 
 // matchesRow reports whether the label of a row is the metric's name, with or without a remark in brackets: RMSE (testset).
-func (n *name) matchesRow(label string) bool {
+func (n *metricName) matchesRow(label string) bool {
 	short, _, _ := strings.Cut(label, " (")
 	return n.matchesHeading(short) || n.matchesHeading(label) || strings.EqualFold(label, n.text)
 }
@@ -260,9 +262,9 @@ type earlierValue struct {
 // maxEarlier bounds the values of a table that can be put in order. A list of the best epochs is short.
 const maxEarlier = 200
 
-// inOrder returns the values of a row. If its step is before that of an earlier row, it returns the values of all rows, ordered by step.
+// sortByStep returns the values of a row. If its step is before that of an earlier row, it returns the values of all rows, ordered by step.
 // A table that repeats a step, as one of several runs does, stays in the order in which it is printed.
-func (t *table) inOrder(row []Value) []Value {
+func (t *table) sortByStep(row []Value) []Value {
 	if t.Unsortable {
 		return row
 	}

@@ -25,32 +25,32 @@ import (
 //
 // A carriage return ends a line as a line feed does, because progress bars use it. Terminal escape sequences are ignored.
 type Scanner struct {
-	names     []name // the metrics without a pattern, longest name first
-	patterns  []pattern
-	out       Form // OnStdout, or 0 for standard error
-	state     page
-	found     []Value // of the line
-	others    int     // how many of them are of the names before the current one
-	places    []place // of the current name
-	beside    [3]besidePhase
-	bar       bar       // on the line
-	batches   string    // of the epoch whose bar it is
-	phases    []phase   // of the line
-	parts     []int     // where the words begin that may say of what part the values are
-	whole     bool      // the line has the bar of a whole epoch, which may be drawn again
-	legacy    bool      // see [Rule.Legacy]
-	last      []string  // the metrics of which only the last value counts
-	mean      []string  // those of which the mean counts
-	rest      *Scanner  // finds the metrics that have no rule; nil if nobody wants them
-	discovers bool      // it is such a scanner
-	room      int       // how many names rest may get
-	familiar  bool      // the line is like earlier ones, so it has no new names
-	ended     bool      // the whole output is there, so that later numbers can make earlier ones clear
-	unclear   []unclear // numbers that wait for that
+	names            []metricName // the metrics without a pattern, longest name first
+	patterns         []pattern
+	stream           Form // OnStdout, or 0 for standard error
+	state            scanState
+	found            []Value     // of the line
+	claimedCount     int         // how many of them are of the names before the current one
+	nameMatches      []nameMatch // of the current name
+	phasedNumbers    [3]phasedNumber
+	bar              barKind        // on the line
+	batches          string         // of the epoch whose bar it is
+	phases           []phase        // of the line
+	partOffsets      []int          // where the words begin that may say of what part the values are
+	mayBeRedrawn     bool           // the line has the bar of a whole epoch, which may be drawn again
+	legacy           bool           // see [Rule.Legacy]
+	lastMetrics      []string       // the metrics of which only the last value counts
+	meanMetrics      []string       // those of which the mean counts
+	discovery        *Scanner       // finds the metrics that have no rule; nil if nobody wants them
+	isDiscovery      bool           // it is such a scanner
+	maxNames         int            // how many names rest may get
+	skipsDiscovery   bool           // the line is like earlier ones, so it has no new names
+	hasWholeOutput   bool           // the whole output is there, so that later numbers can make earlier ones clear
+	ambiguousMatches []patternValue // numbers that wait for that
 }
 
-// page is the state that earlier lines leave for later ones.
-type page struct {
+// scanState is the state that earlier lines leave for later ones.
+type scanState struct {
 	// Epoch is the last epoch that was printed, plus one; 0 for none.
 	Epoch int64 `json:"epoch,omitempty"`
 	// Fractions says that epochs have fractions.
@@ -94,36 +94,36 @@ type page struct {
 	Doubt string `json:"doubt,omitempty"`
 	// Above is the last line that may have the headings of a table, if metrics are found without a rule of their own. Names are
 	// these metrics, and Rest is the page as their scanner sees it.
-	Above string   `json:"above,omitempty"`
-	Names []string `json:"names,omitempty"`
-	Rest  *page    `json:"rest,omitempty"`
+	Above string     `json:"above,omitempty"`
+	Names []string   `json:"names,omitempty"`
+	Rest  *scanState `json:"rest,omitempty"`
 }
 
 // NewScanner returns a scanner for the rules of a stream: [OnStdout], or 0 for standard error. The error names the rule that
 // cannot work, and why.
 func NewScanner(rules []Rule, stream Form) (*Scanner, error) {
-	s := &Scanner{out: stream, room: maxDiscovered, legacy: IsLegacy(rules)}
+	s := &Scanner{stream: stream, maxNames: maxDiscovered, legacy: IsLegacy(rules)}
 	named := map[string]bool{}
 	for _, r := range rules {
 		if r.Last {
-			s.last = append(s.last, r.Name)
+			s.lastMetrics = append(s.lastMetrics, r.Name)
 		}
 		if r.Mean {
-			s.mean = append(s.mean, r.Name)
+			s.meanMetrics = append(s.meanMetrics, r.Name)
 		}
 		if r.Pattern == "" {
 			if r.Name == "" {
 				return nil, errors.New("a metric needs a name or a pattern")
 			}
 			if r.Name == Everything {
-				s.rest = &Scanner{out: stream, discovers: true, legacy: s.legacy}
+				s.discovery = &Scanner{stream: stream, isDiscovery: true, legacy: s.legacy}
 			} else if !named[r.Name] {
 				s.addName(r.Name)
 			}
 			named[r.Name] = true
 			continue
 		}
-		p, err := compile(r)
+		p, err := compileRule(r)
 		if err != nil {
 			what := fmt.Sprintf("metric %q", r.Name)
 			if r.Name == "" {
@@ -137,26 +137,26 @@ func NewScanner(rules []Rule, stream Form) (*Scanner, error) {
 }
 
 // Idle reports whether there is no rule, so that reading lines is useless.
-func (s *Scanner) Idle() bool { return len(s.names) == 0 && len(s.patterns) == 0 && s.rest == nil }
+func (s *Scanner) Idle() bool { return len(s.names) == 0 && len(s.patterns) == 0 && s.discovery == nil }
 
-// read finds the values on a line without its line ending. They are valid until the next call.
-func (s *Scanner) read(line []byte) []Value {
-	found := s.byRules(line)
+// findValues finds the values on a line without its line ending. They are valid until the next call.
+func (s *Scanner) findValues(line []byte) []Value {
+	found := s.findByRules(line)
 	reached := s.state.Reached
-	if s.rest != nil {
-		if !s.familiar {
-			s.discover(line)
+	if s.discovery != nil {
+		if !s.skipsDiscovery {
+			s.discoverNames(line)
 		}
-		found = s.withTestNames(append(found, s.rest.byRules(line)...))
-		s.found, s.whole = found, s.whole || s.rest.whole
+		found = s.withTestNames(append(found, s.discovery.findByRules(line)...))
+		s.found, s.mayBeRedrawn = found, s.mayBeRedrawn || s.discovery.mayBeRedrawn
 		if len(s.names)+len(s.patterns) == 0 {
-			reached = s.rest.state.Reached
+			reached = s.discovery.state.Reached
 		}
 	}
 	if !s.legacy {
-		s.state.noteStage(line, reached)
+		s.state.updateStage(line, reached)
 		for i := range found {
-			found[i].stage, found[i].mayWait = s.state.Stage, true
+			found[i].stage, found[i].mayBeDeferred = s.state.Stage, true
 		}
 	}
 	return found
@@ -165,22 +165,22 @@ func (s *Scanner) read(line []byte) []Value {
 // exception matches the line by which Python, Java and others say why a program ended. MeanSquaredError: 0.5 is a metric.
 var exception = regexp.MustCompile(`^(?:Exception in thread \S+ )?(?:[\w.]+\.)?[A-Z]\w*(?:Error|Exception): *[^-+.\d\s]`)
 
-// raises reports whether a line says why the program ended. Numbers there are no results.
-func raises(line string) bool {
+// isExceptionLine reports whether a line says why the program ended. Numbers there are no results.
+func isExceptionLine(line string) bool {
 	return (strings.Contains(line, "Error: ") || strings.Contains(line, "Exception: ")) && exception.MatchString(line)
 }
 
-// byRules finds the values of the metrics that have a rule.
-func (s *Scanner) byRules(line []byte) []Value {
+// findByRules finds the values of the metrics that have a rule.
+func (s *Scanner) findByRules(line []byte) []Value {
 	s.found = s.found[:0]
-	s.others = 0
-	s.whole = false
+	s.claimedCount = 0
+	s.mayBeRedrawn = false
 	before := -1
-	if len(s.names) > 0 || s.discovers {
-		before = s.inDocument(line)
+	if len(s.names) > 0 || s.isDiscovery {
+		before = s.readDocumentLine(line)
 	}
 	if before < 0 && len(s.found) == 0 {
-		return s.onLine(line, s.patterns)
+		return s.findOnLine(line, s.patterns)
 	}
 	// Names are not looked for line by line in a document, but patterns are.
 	found := slices.Clone(s.found)
@@ -189,28 +189,28 @@ func (s *Scanner) byRules(line []byte) []Value {
 	}
 	s.found = s.found[:0]
 	if before < 0 {
-		return append(found, s.onLine(line, s.patterns)...)
+		return append(found, s.findOnLine(line, s.patterns)...)
 	}
 	text := PlainText(line)
 	s.state.Text, s.state.Table = true, (table{})
 	if before > 0 {
-		s.onLine(text[:before], nil)
+		s.findOnLine(text[:before], nil)
 	}
 	if len(s.patterns) > 0 || mayHaveEpoch(text) {
-		step := s.contextOn(string(text))
+		step := s.readStepAndPhases(string(text))
 		for i := range s.patterns {
-			s.byPattern(&s.patterns[i], string(text), step)
+			s.addByPattern(&s.patterns[i], string(text), step)
 		}
 	}
 	return append(found, s.found...)
 }
 
-// onLine finds the values on a line that is no part of a longer document.
-func (s *Scanner) onLine(line []byte, patterns []pattern) []Value {
+// findOnLine finds the values on a line that is no part of a longer document.
+func (s *Scanner) findOnLine(line []byte, patterns []pattern) []Value {
 	if len(s.names) == 0 && len(s.patterns) == 0 {
 		return nil
 	}
-	if !s.state.Text && s.bare(line) {
+	if !s.state.Text && s.readBareNumber(line) {
 		return s.found
 	}
 	sanity := s.state.inSanityCheck(line)
@@ -219,7 +219,7 @@ func (s *Scanner) onLine(line []byte, patterns []pattern) []Value {
 		named = named || s.names[i].mayMatch(line)
 	}
 	// Most of a program's output stops here, before the expensive steps.
-	begin := firstByte(line)
+	begin := firstContentByte(line)
 	titled := named || strings.IndexByte(titleStarts, begin) >= 0 || endsInColon(line) || bytes.HasSuffix(line, []byte("{")) || endsInData(line)
 	if len(s.patterns) == 0 && len(s.state.Table.Headings) == 0 && !titled && begin != '|' && begin != boxDrawing && !mayHaveEpoch(line) && !mayBeHeadings(line) {
 		return nil
@@ -227,31 +227,31 @@ func (s *Scanner) onLine(line []byte, patterns []pattern) []Value {
 	text := string(PlainText(line))
 	block := ""
 	if titled {
-		if s.title(text) {
+		if s.readTitle(text) {
 			return s.found
 		}
 		start, _ := nextWord(text, 0)
-		block, _ = single(text[start:])
+		block, _ = leadingPartLabel(text[start:])
 	}
-	s.bar, s.batches = barOn(text)
-	step := s.contextOn(text)
+	s.bar, s.batches = classifyBar(text)
+	step := s.readStepAndPhases(text)
 	if kind := s.state.Passes.Phase(text, s.state.Epoch); kind != 0 && len(s.phases) == 0 && s.state.Phase == 0 {
 		s.phases = append(s.phases, phase{0, kind})
 	}
-	s.state.section(text)
+	s.state.updateSection(text)
 	switch {
-	case len(s.names) > 0 && s.inTable(text, step):
-	case !named || raises(text):
+	case len(s.names) > 0 && s.readTableLine(text, step):
+	case !named || isExceptionLine(text):
 	case hasCJK(text):
-		words := s.spaced(text)
-		s.inRecord(text, words, s.contextOn(words))
-		s.inlineDocument(text, step)
+		words := s.separateCJKWords(text)
+		s.readRecordLine(text, words, s.readStepAndPhases(words))
+		s.readInlineDocument(text, step)
 	default:
-		s.inRecord(text, text, step)
-		s.inlineDocument(text, step)
+		s.readRecordLine(text, text, step)
+		s.readInlineDocument(text, step)
 	}
 	for i := range patterns {
-		s.byPattern(&patterns[i], text, step)
+		s.addByPattern(&patterns[i], text, step)
 	}
 	for i := range s.found {
 		v := &s.found[i]
@@ -260,13 +260,13 @@ func (s *Scanner) onLine(line []byte, patterns []pattern) []Value {
 			v.Kind = Running
 			v.Form = Column
 			v.Label = ""
-			v.guess = true
+			v.isGuess = true
 		}
 	}
 	if len(s.found) > 0 {
 		s.state.Epochless = s.state.Reached == 0
 	}
-	if len(s.found) > 0 && !s.whole && s.partial(text) {
+	if len(s.found) > 0 && !s.mayBeRedrawn && s.hasPartialValues(text) {
 		for i := range s.found {
 			s.found[i].Partial = true
 		}
@@ -277,26 +277,26 @@ func (s *Scanner) onLine(line []byte, patterns []pattern) []Value {
 	return s.found
 }
 
-// bare reads a line that is only a number. If a program prints nothing else, the last number is the value of the only
+// readBareNumber reads a line that is only a number. If a program prints nothing else, the last number is the value of the only
 // metric that is asked for. So it is held back.
-func (s *Scanner) bare(line []byte) bool {
+func (s *Scanner) readBareNumber(line []byte) bool {
 	text := string(bytes.TrimSpace(PlainText(line)))
 	if text == "" {
 		return false
 	}
-	value := behindIndex(text)
+	value := trimRIndex(text)
 	_, end, r := readNumber(value, new(decimalMark))
-	s.state.Text = r != whole || end < len(value)
+	s.state.Text = r != validNumber || end < len(value)
 	if s.state.Text || len(s.names) != 1 || len(s.patterns) > 0 {
 		return false
 	}
-	s.whole = true
-	s.add(Value{Metric: s.names[0].text, Line: text, At: len(text) - len(value), Kind: Unnamed, Form: Spaced | s.out}, value)
+	s.mayBeRedrawn = true
+	s.addValue(Value{Metric: s.names[0].text, Line: text, At: len(text) - len(value), Kind: Unnamed, Form: Spaced | s.stream}, value)
 	return true
 }
 
-// firstByte returns the first byte of a line that is no space or quote; 0 if there is none.
-func firstByte(line []byte) byte {
+// firstContentByte returns the first byte of a line that is no space or quote; 0 if there is none.
+func firstContentByte(line []byte) byte {
 	line = bytes.TrimLeft(line, ` "'`)
 	if len(line) == 0 {
 		return 0
@@ -304,81 +304,81 @@ func firstByte(line []byte) byte {
 	return line[0]
 }
 
-// byPattern adds the values that a pattern matches.
-func (s *Scanner) byPattern(p *pattern, line string, step Step) {
+// addByPattern adds the values that a pattern matches.
+func (s *Scanner) addByPattern(p *pattern, line string, step Step) {
 	for _, m := range p.find(line) {
 		if n, ok := readStep(m.step); ok {
-			step = Step{N: n, Says: assigned}
+			step = Step{N: n, Says: stepAssigned}
 		}
 		from := len(s.found)
-		s.byMatch(unclear{m, line, step})
-		if len(s.found) > from && s.found[from].mean && step.Says != nothing && hasDigit(s.state.Block) {
+		s.addMatch(patternValue{m, line, step})
+		if len(s.found) > from && s.found[from].isAveraged && step.Says != noStep && hasDigit(s.state.Block) {
 			s.found[from].Label = s.state.Block // the epochs of a fold are one part of the mean
 		}
 	}
-	if len(s.unclear) > 0 && s.state.Marks == 0 {
-		s.learnMarks(line)
+	if len(s.ambiguousMatches) > 0 && s.state.Marks == 0 {
+		s.learnDecimalMark(line)
 	}
 }
 
-// unclear is a match whose number was ambiguous when it was printed.
-type unclear struct {
+// patternValue is a match whose number was ambiguous when it was printed.
+type patternValue struct {
 	match
 	line string
 	step Step
 }
 
-// byMatch adds the value of a match.
-func (s *Scanner) byMatch(m unclear) {
+// addMatch adds the value of a match.
+func (s *Scanner) addMatch(m patternValue) {
 	number, end, r := readValue(m.value, &s.state.Marks)
-	if r == ambiguous {
-		s.learnMarks(m.line)
+	if r == ambiguousNumber {
+		s.learnDecimalMark(m.line)
 		number, end, r = readValue(m.value, &s.state.Marks)
-		if r == ambiguous {
-			s.state.noteAmbiguous(m.line)
-			if s.ended {
-				s.unclear = append(s.unclear, m)
+		if r == ambiguousNumber {
+			s.state.recordAmbiguousLine(m.line)
+			if s.hasWholeOutput {
+				s.ambiguousMatches = append(s.ambiguousMatches, m)
 			}
 		}
 	}
-	if r != whole || strings.Trim(m.value[end:], ".,;:)]}'\"*") != "" {
+	if r != validNumber || strings.Trim(m.value[end:], ".,;:)]}'\"*") != "" {
 		return
 	}
-	_, unit := factor(m.unit)
+	_, unit := splitUnitPrefix(m.unit)
 	s.found = append(s.found, Value{
-		Metric: m.metric, Number: inUnit(number, m.unit, unit), Unit: unit, Step: m.step, Line: m.line, At: m.at, Kind: Validation, Form: Assigned | s.out,
-		last: slices.Contains(s.last, m.metric), mean: slices.Contains(s.mean, m.metric), matched: true,
+		Metric: m.metric, Number: convertUnit(number, m.unit, unit), Unit: unit, Step: m.step, Line: m.line, At: m.at, Kind: Validation, Form: Assigned | s.stream,
+		keepsLast: slices.Contains(s.lastMetrics, m.metric), isAveraged: slices.Contains(s.meanMetrics, m.metric), isFromPattern: true,
 	})
 }
 
-// clear returns the values of matches that were ambiguous, and that later numbers have made clear.
-func (s *Scanner) clear() []Value {
-	matches := s.unclear
-	s.found, s.unclear = s.found[:0], nil
+// resolveAmbiguous returns the values of matches that were ambiguous, and that later numbers have made clear.
+func (s *Scanner) resolveAmbiguous() []Value {
+	matches := s.ambiguousMatches
+	s.found, s.ambiguousMatches = s.found[:0], nil
 	for _, m := range matches {
-		s.byMatch(m)
+		s.addMatch(m)
 	}
 	return s.found
 }
 
-var numberOn = regexp.MustCompile(`[-+]?(?:\d[\d.,]*|\.\d+)(?:[eE][-+]?\d+)?\pL*`)
+var anyNumber = regexp.MustCompile(`[-+]?(?:\d[\d.,]*|\.\d+)(?:[eE][-+]?\d+)?\pL*`)
 
-// learnMarks finds out what the separators in numbers mean, from all numbers of a line: 2,477 (41.3%)
-func (s *Scanner) learnMarks(line string) {
-	for _, at := range numberOn.FindAllStringIndex(line, -1) {
+// learnDecimalMark finds out what the separators in numbers mean, from all numbers of a line: 2,477 (41.3%)
+func (s *Scanner) learnDecimalMark(line string) {
+	for _, at := range anyNumber.FindAllStringIndex(line, -1) {
 		_, _, _ = readNumber(line[at[0]:], &s.state.Marks) // for the marks only
 	}
 }
 
-// noteAmbiguous remembers the first line with an ambiguous number.
-func (p *page) noteAmbiguous(line string) {
+// recordAmbiguousLine remembers the first line with an ambiguous number.
+func (p *scanState) recordAmbiguousLine(line string) {
 	if p.Doubt == "" {
 		p.Doubt = Quote(line, 0)
 	}
 }
 
-// shorten returns at most n bytes of a text.
-func shorten(s string, n int) string {
+// truncate returns at most n bytes of a text.
+func truncate(s string, n int) string {
 	if len(s) <= n {
 		return s
 	}

@@ -22,8 +22,8 @@ func (s stage) isAfter(o stage) bool {
 	return s.Epoch > o.Epoch || (s.Epoch == o.Epoch && s.Step > o.Step)
 }
 
-// noteStage updates the stage after a line was scanned. epoch is as in the stage.
-func (p *page) noteStage(line []byte, epoch float64) {
+// updateStage updates the stage after a line was scanned. epoch is as in the stage.
+func (p *scanState) updateStage(line []byte, epoch float64) {
 	now := p.Stage
 	if now.Epoch != epoch {
 		if math.Ceil(epoch) > math.Ceil(now.Epoch) {
@@ -52,8 +52,8 @@ func stepOn(line []byte) (n int64, has bool) {
 	}
 	text := string(PlainText(line))
 	for start, end := nextWord(text, 0); start < end; start, end = nextWord(text, end) {
-		if i := labelAt(text, start); i >= 0 && labels[i] != "epoch" && labels[i] != "steps" {
-			if n, _, ok := stepAfter(text[start+len(labels[i]):]); ok {
+		if i := stepLabelAt(text, start); i >= 0 && stepLabels[i] != "epoch" && stepLabels[i] != "steps" {
+			if n, _, ok := stepAfter(text[start+len(stepLabels[i]):]); ok {
 				return n, true
 			}
 		}

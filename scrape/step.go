@@ -12,8 +12,8 @@ import (
 
 // Step is the step that a line gives its metrics. The zero Step is for lines that say nothing.
 type Step struct {
-	N    int64 `json:"n,omitempty"`
-	Says says  `json:"says,omitempty"`
+	N    int64      `json:"n,omitempty"`
+	Says stepSyntax `json:"says,omitempty"`
 	// Reached is the line's epoch plus one if that epoch is no step, because it may have a fraction; otherwise 0.
 	Reached float64 `json:"reached,omitempty"`
 	// LineEpoch is as in [protocol.Point].
@@ -21,16 +21,16 @@ type Step struct {
 }
 
 // StepAt returns the step of a value that was recorded with its step.
-func StepAt(n int64) Step { return Step{N: n, Says: assigned} }
+func StepAt(n int64) Step { return Step{N: n, Says: stepAssigned} }
 
-// says is how a line gives a step, from vague to clear.
-type says int
+// stepSyntax is how a line gives a step, from vague to clear.
+type stepSyntax int
 
 const (
-	nothing  says = iota
-	told          // Epoch 3/10: the metric has at least this step
-	labelled      // epoch: 3
-	assigned      // epoch=3
+	noStep        stepSyntax = iota
+	stepMentioned            // Epoch 3/10: the metric has at least this step
+	stepLabeled              // epoch: 3
+	stepAssigned             // epoch=3
 )
 
 // mayHaveEpoch reports whether a line may have an epoch. Lines without a metric and without an
@@ -39,16 +39,16 @@ func mayHaveEpoch(line []byte) bool {
 	return bytes.Contains(line, []byte("poch")) || bytes.Contains(line, []byte("POCH"))
 }
 
-// labels are the words that stand before a step, the best first. The last one may be a length: episode steps: 200.
-var labels = []string{"step", "epoch", "global_step", "global step", "iteration", "iter", "round", "episode", "steps"}
+// stepLabels are the words that stand before a step, the best first. The last one may be a length: episode steps: 200.
+var stepLabels = []string{"step", "epoch", "global_step", "global step", "iteration", "iter", "round", "episode", "steps"}
 
-// contextOn returns the step on the line. It remembers the epoch on the line for later lines, and for this one the words that
+// readStepAndPhases returns the step on the line. It remembers the epoch on the line for later lines, and for this one the words that
 // say of what its values are.
-func (s *Scanner) contextOn(line string) Step {
+func (s *Scanner) readStepAndPhases(line string) Step {
 	p := &s.state
-	s.phases, s.parts = s.phases[:0], s.parts[:0]
-	best, rank := Step{}, len(labels)   // rank is the index in labels of the label of best
-	epoch, hasEpoch := int64(-1), false // an epoch with a fraction or in quotes is no step
+	s.phases, s.partOffsets = s.phases[:0], s.partOffsets[:0]
+	best, rank := Step{}, len(stepLabels) // rank is the index in labels of the label of best
+	epoch, hasEpoch := int64(-1), false   // an epoch with a fraction or in quotes is no step
 	reached := 0.0
 	for start, end := nextWord(line, 0); start < end; start, end = nextWord(line, end) {
 		kind := phaseWord(line, start, end)
@@ -60,24 +60,24 @@ func (s *Scanner) contextOn(line string) Step {
 		}
 		isCounter := end < len(line) && line[end] == '/' && isDigit(line[start])
 		if strings.IndexByte("bcfBCF", line[start]) >= 0 || isCounter {
-			s.parts = append(s.parts, start)
+			s.partOffsets = append(s.partOffsets, start)
 		}
-		i := labelAt(line, start)
+		i := stepLabelAt(line, start)
 		if i < 0 {
 			continue
 		}
-		if labels[i] == "epoch" && p.Epochless && loading.MatchString(line[:start]) {
+		if stepLabels[i] == "epoch" && p.Epochless && resumeWords.MatchString(line[:start]) {
 			continue
 		}
-		n, how, ok := stepAfter(line[start+len(labels[i]):])
-		if labels[i] == "epoch" {
-			hasEpoch = hasEpoch || how > nothing || quotedNumber.MatchString(line[start+len("epoch"):])
+		n, how, ok := stepAfter(line[start+len(stepLabels[i]):])
+		if stepLabels[i] == "epoch" {
+			hasEpoch = hasEpoch || how > noStep || quotedNumber.MatchString(line[start+len("epoch"):])
 			isRate := strings.HasSuffix(line[:start], "/") || strings.HasSuffix(line[:start], "per ") // time/epoch: 12.5
-			if p.reach(line[start+len(labels[i]):]) && reached == 0 && !isRate {
+			if p.recordEpoch(line[start+len(stepLabels[i]):]) && reached == 0 && !isRate {
 				reached = p.Reached
 			}
 			// If some epochs have fractions, the integral ones are not steps either.
-			p.Fractions = p.Fractions || (!ok && how > nothing)
+			p.Fractions = p.Fractions || (!ok && how > noStep)
 			if p.Fractions {
 				continue
 			}
@@ -93,20 +93,20 @@ func (s *Scanner) contextOn(line string) Step {
 	if epoch >= 0 && !p.Fractions {
 		p.Epoch = epoch + 1
 	}
-	if timeAlone(line) {
+	if isTimeStepHeading(line) {
 		p.Epoch = max(p.Epoch, 1) + 1
 	}
 	if i := strings.Index(line, ".py:"); i > 0 { // logging_writer.py:48] [200] loss=0.5
 		_, line, _ = strings.Cut(line[i:], "] ")
 	}
-	if n, is := roundOf(line); is && best.Says == nothing {
-		best = Step{N: n, Says: told}
+	if n, is := bracketedRound(line); is && best.Says == noStep {
+		best = Step{N: n, Says: stepMentioned}
 	}
-	if best.Says != nothing || hasEpoch {
+	if best.Says != noStep || hasEpoch {
 		p.Phase = 0 // no line of a block about an evaluation has a step of its own
 	}
-	if best.Says > told || (best.Says == told && epoch < 0) {
-		if rank < len(labels) && labels[rank] != "epoch" {
+	if best.Says > stepMentioned || (best.Says == stepMentioned && epoch < 0) {
+		if rank < len(stepLabels) && stepLabels[rank] != "epoch" {
 			best.LineEpoch = reached
 		}
 		return best
@@ -115,29 +115,29 @@ func (s *Scanner) contextOn(line string) Step {
 		reached = 0
 	}
 	if p.Epoch > 0 {
-		return Step{N: p.Epoch - 1, Says: told, Reached: reached}
+		return Step{N: p.Epoch - 1, Says: stepMentioned, Reached: reached}
 	}
 	return Step{Reached: reached}
 }
 
-// loading matches the words with which a program says where it resumes. If its values have had no epoch, they do not get one from such
+// resumeWords matches the words with which a program says where it resumes. If its values have had no epoch, they do not get one from such
 // a line. An uninterrupted run does not print it, and a step changes both how values are numbered and which of them count.
-var loading = regexp.MustCompile(`(?i)\b(?:resum\w+|restor\w+|(?:re)?load(?:ed|ing)?|continu\w+|(?:re)?start\w* (?:\w+ )?(?:from|at))\b`)
+var resumeWords = regexp.MustCompile(`(?i)\b(?:resum\w+|restor\w+|(?:re)?load(?:ed|ing)?|continu\w+|(?:re)?start\w* (?:\w+ )?(?:from|at))\b`)
 
 // quotedNumber matches what follows the key of a number that is printed as a string: {'epoch': '0.25'}.
 var quotedNumber = regexp.MustCompile(`^['"]: ?['"]\d`)
 
-// labelAt returns the index in labels of the label that begins at a word; -1 for none.
-func labelAt(line string, start int) int {
+// stepLabelAt returns the index in labels of the label that begins at a word; -1 for none.
+func stepLabelAt(line string, start int) int {
 	switch line[start] | 0x20 {
 	case 's', 'e', 'g', 'i', 'r':
 	default:
 		return -1
 	}
-	if endsInName(line[:start]) || strings.EqualFold(lastName(strings.TrimRight(line[:start], " ")), best) { // Best epoch: 8
+	if endsInName(line[:start]) || strings.EqualFold(trailingName(strings.TrimRight(line[:start], " ")), bestLabel) { // Best epoch: 8
 		return -1
 	}
-	for i, label := range labels {
+	for i, label := range stepLabels {
 		end := start + len(label)
 		if end > len(line) || !strings.EqualFold(line[start:end], label) {
 			continue
@@ -151,21 +151,21 @@ func labelAt(line string, start int) int {
 
 // stepAfter returns the step behind a label, and how it is given. For a number that is not a
 // step, ok is false and how is not nothing.
-func stepAfter(rest string) (n int64, how says, ok bool) {
+func stepAfter(rest string) (n int64, how stepSyntax, ok bool) {
 	v, how := numberAfter(rest)
 	n, ok = protocol.Integral(v)
-	return n, how, ok && how > nothing
+	return n, how, ok && how > noStep
 }
 
 // numberAfter returns the number behind a label, and how it is given; nothing if there is none.
-func numberAfter(rest string) (v float64, how says) {
-	how = told
+func numberAfter(rest string) (v float64, how stepSyntax) {
+	how = stepMentioned
 	rest = strings.TrimLeft(rest, " \t'\"")
 	switch {
 	case strings.HasPrefix(rest, "="):
-		how, rest = assigned, rest[1:]
+		how, rest = stepAssigned, rest[1:]
 	case strings.HasPrefix(rest, ":"), strings.HasPrefix(rest, "|"): // | Epoch | 3 |
-		how, rest = labelled, rest[1:]
+		how, rest = stepLabeled, rest[1:]
 	case strings.HasPrefix(rest, "("): // Epoch(val) [3]
 		_, rest, _ = strings.Cut(rest, ")")
 	}
@@ -173,20 +173,20 @@ func numberAfter(rest string) (v float64, how says) {
 	v, end, r := readNumber(rest, new(decimalMark))
 	tail := rest[end:]
 	unit, _, _ := strings.Cut(tail, " ")
-	if r != whole || (!endsNumber(tail) && !strings.HasPrefix(tail, "/")) || isTime(unit) { // Step: 19ms
-		return 0, nothing
+	if r != validNumber || (!endsNumber(tail) && !strings.HasPrefix(tail, "/")) || isTimeUnit(unit) { // Step: 19ms
+		return 0, noStep
 	}
 	return v, how
 }
 
-// timeAlone reports whether a line is the heading of a simulation's time step, such as Time = 0.005.
-func timeAlone(line string) bool {
+// isTimeStepHeading reports whether a line is the heading of a simulation's time step, such as Time = 0.005.
+func isTimeStepHeading(line string) bool {
 	rest, is := strings.CutPrefix(line, "Time = ")
 	return is && isNumber(strings.TrimSpace(rest))
 }
 
-// roundOf returns the round in brackets with which XGBoost and its like begin a line: [10].
-func roundOf(line string) (n int64, is bool) {
+// bracketedRound returns the round in brackets with which XGBoost and its like begin a line: [10].
+func bracketedRound(line string) (n int64, is bool) {
 	inner, is := strings.CutPrefix(strings.TrimLeft(line, " "), "[")
 	if !is {
 		return 0, false
@@ -199,24 +199,24 @@ func roundOf(line string) (n int64, is bool) {
 // readStep parses the whole of s as a step.
 func readStep(s string) (int64, bool) {
 	v, n, r := readNumber(s, new(decimalMark))
-	if r != whole || n != len(s) {
+	if r != validNumber || n != len(s) {
 		return 0, false
 	}
 	return protocol.Integral(v)
 }
 
-// numbered matches a word that names one of several things, and its number: Fold 1, batch 3/10.
-var numbered = regexp.MustCompile(`^(?i)(batch(?:_?i?dx?|_?index|es)?|benchmark|class|cross.validation|cv|fold)\W{0,3}(\d+)(?:[^.\w]|$)`)
+// numberedPart matches a word that names one of several things, and its number: Fold 1, batch 3/10.
+var numberedPart = regexp.MustCompile(`^(?i)(batch(?:_?i?dx?|_?index|es)?|benchmark|class|cross.validation|cv|fold)\W{0,3}(\d+)(?:[^.\w]|$)`)
 
-// partOn returns the best kind that the value at an offset of a line can have. It is lower on a line about a part of an
+// batchOrFoldKind returns the best kind that the value at an offset of a line can have. It is lower on a line about a part of an
 // epoch or of the data: a batch, a fold, a class. The label names the fold or the class. An evaluation that has counted all
 // its batches is whole, unless each value is a batch's, with the mean so far behind it.
-func (s *Scanner) partOn(line string, from int, phase Kind, step Step) (kind Kind, label string) {
+func (s *Scanner) batchOrFoldKind(line string, from int, phase Kind, step Step) (kind Kind, label string) {
 	part := Part
 	if phase > Whole {
 		part = TestedPart
 	}
-	for _, start := range s.parts {
+	for _, start := range s.partOffsets {
 		if done, rest, _ := strings.Cut(line[start:], "/"); isDigit(line[start]) {
 			at, end := nextWord(rest, 0)
 			before := strings.TrimRight(line[:start], " ")
@@ -226,12 +226,12 @@ func (s *Scanner) partOn(line string, from int, phase Kind, step Step) (kind Kin
 			if !mayCountBatches || strings.EqualFold(label[max(0, len(label)-len("epoch")):], "epoch") {
 				continue // the count of epochs, or another one
 			}
-			hasRunningMean := meanSoFar(line[from:]) != line[from:]
-			isWithinEpoch := step.Says != nothing && (done != rest[at:end] || phase <= Whole)
+			hasRunningMean := skipToRunningMean(line[from:]) != line[from:]
+			isWithinEpoch := step.Says != noStep && (done != rest[at:end] || phase <= Whole)
 			if hasRunningMean || isWithinEpoch {
 				return part, ""
 			}
-		} else if label, batch := single(line[start:]); batch && step.Says != nothing {
+		} else if label, batch := leadingPartLabel(line[start:]); batch && step.Says != noStep {
 			return part, ""
 		} else if label != "" {
 			return Single, label
@@ -240,13 +240,13 @@ func (s *Scanner) partOn(line string, from int, phase Kind, step Step) (kind Kin
 	return Reported, ""
 }
 
-// single returns the thing that a text begins with if it is one of several that have a result of their own, such as fold 1.
+// leadingPartLabel returns the thing that a text begins with if it is one of several that have a result of their own, such as fold 1.
 // It reports whether the thing is a batch instead.
-func single(text string) (label string, batch bool) {
+func leadingPartLabel(text string) (label string, batch bool) {
 	if text == "" || strings.IndexByte("bcfBCF", text[0]) < 0 {
 		return "", false
 	}
-	m := numbered.FindStringSubmatch(text)
+	m := numberedPart.FindStringSubmatch(text)
 	batch = m != nil && len(m[1]) >= len("batch") && strings.EqualFold(m[1][:len("batch")], "batch")
 	if m == nil || batch {
 		return "", batch

@@ -10,31 +10,31 @@ import (
 // A script may print its curve and log its test score, or the other way around. Nothing tells the order of the two streams, and standard
 // output is read first and ranks higher. So the final value is recognized by being alone on its stream.
 
-// crossing has the values of a metric on the stream that does not have its series. It is replaced and never changed.
-type crossing struct {
-	Values []waiting `json:"values,omitempty"`
-	Stage  stage     `json:"stage,omitzero"` // of the first
-	Many   bool      `json:"many,omitempty"` // they are too many for final values
+// otherStream has the values of a metric on the stream that does not have its series. It is replaced and never changed.
+type otherStream struct {
+	Values []deferredValue `json:"values,omitempty"`
+	Stage  stage           `json:"stage,omitzero"` // of the first
+	Many   bool            `json:"many,omitempty"` // they are too many for final values
 }
 
-// crosses reports whether a value is an evaluation on standard error, while the series is on standard output.
-func (s *Source) crosses(v *Value) bool {
+// isOnOtherStream reports whether a value is an evaluation on standard error, while the series is on standard output.
+func (s *Source) isOnOtherStream(v *Value) bool {
 	return v.canBeFinal() && v.Kind >= Whole && s.Values > 0 && s.Form&OnStdout != 0 && v.Form&OnStdout == 0 && !s.Continued
 }
 
-// cross notes such a value, which does not count. But if the series is a single value, and standard error has a curve, they change places.
-func (c *Choice) cross(points []protocol.Point, s *Source, v *Value) []protocol.Point {
+// recordOtherStream notes such a value, which does not count. But if the series is a single value, and standard error has a curve, they change places.
+func (c *Choice) recordOtherStream(points []protocol.Point, s *Source, v *Value) []protocol.Point {
 	other := s.Crossing
 	hasAdvanced := len(other.Values) > 0 && v.stage.isAfter(other.Stage)
-	isCurve := hasAdvanced && other.Stage.isKnown() && v.order(other.Values[0].Kind, other.Values[0].Form) == 0
+	isCurve := hasAdvanced && other.Stage.isKnown() && v.compareRank(other.Values[0].Kind, other.Values[0].Form) == 0
 	if isCurve && s.Values == 1 {
-		single := waiting{summary: summary{Place: s.First, Unit: s.Unit, Bits: s.Shown.First}, IsTest: s.Pace.Stage.Test != 0 || s.Kind == Test}
-		*s = Source{Logger: s.Logger, Crossing: crossing{Values: append([]waiting{single}, s.Pace.Waiting...)}}
+		single := deferredValue{summary: summary{Place: s.First, Unit: s.Unit, Bits: s.Shown.First}, IsTest: s.Pace.Stage.Test != 0 || s.Kind == Test}
+		*s = Source{Logger: s.Logger, Crossing: otherStream{Values: append([]deferredValue{single}, s.Pace.Waiting...)}}
 		delete(c.steps, v.Metric)
 		first := len(points)
 		for _, w := range other.Values {
 			earlier := w.value(v.Metric, w.Kind)
-			earlier.stage, earlier.mayWait = other.Stage, true
+			earlier.stage, earlier.mayBeDeferred = other.Stage, true
 			points = c.appendPoints(points, s, earlier)
 		}
 		points[first].Anew = true
@@ -42,11 +42,11 @@ func (c *Choice) cross(points []protocol.Point, s *Source, v *Value) []protocol.
 	}
 	switch {
 	case other.Many:
-	case len(other.Values) == maxWaiting, hasAdvanced:
-		s.Crossing = crossing{Many: true}
+	case len(other.Values) == maxDeferred, hasAdvanced:
+		s.Crossing = otherStream{Many: true}
 	case !math.IsNaN(v.Number):
-		w := waiting{v.summary(), v.Kind, v.stage.Test != 0 || v.Kind == Test, v.stage.Epoch, false}
-		s.Crossing = crossing{Values: append(slices.Clip(other.Values), w), Stage: v.stage}
+		w := deferredValue{v.summary(), v.Kind, v.stage.Test != 0 || v.Kind == Test, v.stage.Epoch, false}
+		s.Crossing = otherStream{Values: append(slices.Clip(other.Values), w), Stage: v.stage}
 	}
 	return points
 }

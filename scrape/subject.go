@@ -9,10 +9,10 @@ import (
 // Solving for Ux, residual = 0.9, and BenchmarkSum in a table of benchmarks. The lines of a loop have the same words. Only the last
 // words count: a limit in characters would leave out another word when a number gets a further digit.
 func subjectOf(before string) string {
-	const most = 8
+	const maxWords = 8
 	var words []string
-	for _, field := range slices.Backward(strings.Fields(before[max(0, len(before)-2*maxQuoted):])) {
-		if word := subjectWord(field); word != "" && len(words) < most {
+	for _, field := range slices.Backward(strings.Fields(before[max(0, len(before)-2*maxExcerpt):])) {
+		if word := subjectWord(field); word != "" && len(words) < maxWords {
 			words = append(words, word+" ")
 		}
 	}
@@ -27,17 +27,17 @@ func subjectWord(field string) string {
 	if at == 0 || followsSign {
 		field = field[:at] // lr=0.1
 	}
-	word := strings.TrimFunc(field, func(r rune) bool { return !inWord(r) })
+	word := strings.TrimFunc(field, func(r rune) bool { return !isWordRune(r) })
 	word = strings.TrimRight(word, "0123456789")
-	if word == "" || isNonFinite(word) || !telling(wordForm(word)) {
+	if word == "" || isNonFinite(word) || !isDistinctive(normalizeWord(word)) {
 		return ""
 	}
 	return word
 }
 
-// telling reports whether a word of a metric's name tells it apart from most others, as acc does in val_acc.
-func telling(word string) bool {
-	return Phase(word) == 0 && !means[word] && !fillers[word]
+// isDistinctive reports whether a word of a metric's name tells it apart from most others, as acc does in val_acc.
+func isDistinctive(word string) bool {
+	return Phase(word) == 0 && !meanWords[word] && !fillerWords[word]
 }
 
 // Subject returns the words of the first value's line if the metric's name was found only within other words, or behind its number. It

@@ -50,7 +50,7 @@ type Curve struct {
 // has its first and last points, and its value at a step. open is called twice for each stream. units has the unit in which to
 // return a metric, and may be nil.
 func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units map[string]string) ([]Curve, error) {
-	s := &survey{step: step, choice: &Choice{units: units}, rules: rules, places: map[string]int{}, printed: map[string]bool{}}
+	s := &survey{step: step, choice: &Choice{units: units}, rules: rules, curveIndex: map[string]int{}, printedMetrics: map[string]bool{}}
 	var places []Place
 	onStdout, epochs := 0, 0
 	s.choice.onPoint = func(p protocol.Point, v *Value) {
@@ -60,8 +60,8 @@ func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units ma
 	}
 	for _, stream := range []Form{OnStdout, 0} {
 		known, placed := len(s.curves), len(places)
-		s.begun = false
-		if err := s.read(stream, func() io.Reader { return open(stream != OnStdout) }); err != nil {
+		s.hasRuleValue = false
+		if err := s.readStream(stream, func() io.Reader { return open(stream != OnStdout) }); err != nil {
 			return nil, err
 		}
 		for i := known; i < len(s.curves); i++ {
@@ -76,11 +76,11 @@ func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units ma
 		c := &s.curves[i]
 		c.Epochs = epochs
 		c.Source, c.Startup = *s.choice.source(c.Metric), c.Startup && len(c.Points) == 1
-		_, hasTestName := s.places[testPrefix+c.Metric]
+		_, hasTestName := s.curveIndex[testPrefix+c.Metric]
 		if !c.Startup {
 			c.ValuesAfter = 0
 		}
-		c.Renamed = hasTestName && !s.printed[testPrefix+c.Metric] && c.Source.Kind == Test && !s.hasRule(c.Metric)
+		c.Renamed = hasTestName && !s.printedMetrics[testPrefix+c.Metric] && c.Source.Kind == Test && !s.hasRule(c.Metric)
 		if len(rules) > 0 && c.Metric == rules[0].Name {
 			replaced := len(places) - len(c.Points)
 			c.Places, c.OnStdout = places[replaced:], max(onStdout-replaced, 0)
@@ -104,7 +104,7 @@ func withFinals(curves []Curve) []Curve {
 // isDuplicate reports whether a curve only repeats the test values that a rule records under their printed name.
 func (s *survey) isDuplicate(c Curve) bool {
 	name := strings.TrimPrefix(c.Metric, testPrefix)
-	return !s.printed[c.Metric] && s.hasRule(name) && s.choice.source(name).Kind == Test
+	return !s.printedMetrics[c.Metric] && s.hasRule(name) && s.choice.source(name).Kind == Test
 }
 
 func (s *survey) hasRule(metric string) bool {
@@ -112,52 +112,52 @@ func (s *survey) hasRule(metric string) bool {
 }
 
 type survey struct {
-	rules   []Rule
-	step    int64
-	choice  *Choice
-	curves  []Curve
-	places  map[string]int  // in curves
-	printed map[string]bool // the metrics with a value that is no renamed copy
-	begun   bool            // a metric with a rule has a value on the current stream
+	rules          []Rule
+	step           int64
+	choice         *Choice
+	curves         []Curve
+	curveIndex     map[string]int  // in curves
+	printedMetrics map[string]bool // the metrics with a value that is no renamed copy
+	hasRuleValue   bool            // a metric with a rule has a value on the current stream
 
 	// Of the current stream:
-	scanner *Scanner
-	shapes  map[uint64]*shape
-	list    []*shape // in the order of their first lines
-	waiting []*shape // those with skipped lines
-	holder  *shape   // of the previous parsed line, whose values may be held back
-	held    heldValues
+	scanner       *Scanner
+	shapes        map[uint64]*lineShape
+	list          []*lineShape // in the order of their first lines
+	skippedShapes []*lineShape // those with skipped lines
+	holder        *lineShape   // of the previous parsed line, whose values may be held back
+	heldBack      heldValues
 }
 
-// shape is a class of lines that differ only in their numbers.
-type shape struct {
-	index       uint16 // in the list
-	total, seen int
-	skipped     int    // lines since the last one that the scanner saw
-	latest      []byte // of them
-	number      int    // of that line in the stream
+// lineShape is a class of lines that differ only in their numbers.
+type lineShape struct {
+	index            uint16 // in the list
+	total, seenLines int
+	skippedLines     int    // lines since the last one that the scanner saw
+	latest           []byte // of them
+	number           int    // of that line in the stream
 
-	metrics  []string // that the last parsed line had points of
-	lastStep int64    // of the first of them
-	lastSeen int
-	near     bool // the step to keep may come before the next sample
+	metrics    []string // that the last parsed line had points of
+	lastStep   int64    // of the first of them
+	lastSeen   int
+	isNearStep bool // the step to keep may come before the next sample
 }
 
-func (sh *shape) stride() int { return (sh.total + sampledLines - 1) / sampledLines }
+func (sh *lineShape) stride() int { return (sh.total + sampledLines - 1) / sampledLines }
 
 // isDue reports whether the latest line is in the sample.
-func (sh *shape) isDue() bool {
-	return sh.seen <= firstLines || sh.seen >= sh.total || sh.near || sh.seen%sh.stride() == 0
+func (sh *lineShape) isDue() bool {
+	return sh.seenLines <= firstLines || sh.seenLines >= sh.total || sh.isNearStep || sh.seenLines%sh.stride() == 0
 }
 
-func (s *survey) read(stream Form, open func() io.Reader) (err error) {
+func (s *survey) readStream(stream Form, open func() io.Reader) (err error) {
 	if s.scanner, err = NewScanner(append(slices.Clip(s.rules), Rule{Name: Everything}), stream); err != nil {
 		return err
 	}
-	s.scanner.room = surveyNames
-	s.shapes = map[uint64]*shape{}
+	s.scanner.maxNames = surveyNames
+	s.shapes = map[uint64]*lineShape{}
 	s.list = nil
-	s.holder = &shape{}
+	s.holder = &lineShape{}
 	var shapes []uint16 // of each line, as indices in s.list
 	err = eachLine(open(), func(line []byte, _, _ int64) {
 		sh := s.shapeOf(line)
@@ -173,30 +173,30 @@ func (s *survey) read(stream Form, open func() io.Reader) (err error) {
 		}
 		sh := s.list[shapes[number]]
 		number++
-		sh.seen++
+		sh.seenLines++
 		if sh.isDue() {
-			s.catchUp(sh)
+			s.replaySkipped(sh)
 			s.parse(sh, line, start, end)
 			return
 		}
-		if sh.skipped == 0 {
-			s.waiting = append(s.waiting, sh)
+		if sh.skippedLines == 0 {
+			s.skippedShapes = append(s.skippedShapes, sh)
 		}
 		sh.latest = append(sh.latest[:0], line...)
 		sh.number = number
-		sh.skipped = sh.skipped + 1
+		sh.skippedLines = sh.skippedLines + 1
 	})
-	s.take(s.holder, s.held)
-	s.held = nil
+	s.recordValues(s.holder, s.heldBack)
+	s.heldBack = nil
 	return err
 }
 
 // shapeOf returns the shape of a line, and adds it if there is room.
-func (s *survey) shapeOf(line []byte) *shape {
+func (s *survey) shapeOf(line []byte) *lineShape {
 	key := shapeKey(s.shapes, line)
 	sh := s.shapes[key]
 	if sh == nil {
-		sh = &shape{index: uint16(len(s.list))}
+		sh = &lineShape{index: uint16(len(s.list))}
 		s.shapes[key], s.list = sh, append(s.list, sh)
 	}
 	return sh
@@ -252,57 +252,57 @@ func hashLabels(line []byte) uint64 {
 	return h
 }
 
-// catchUp accounts for the skipped lines before a line of a shape.
-func (s *survey) catchUp(next *shape) {
-	slices.SortFunc(s.waiting, func(a, b *shape) int { return cmp.Compare(a.number, b.number) })
-	for _, sh := range s.waiting {
+// replaySkipped accounts for the skipped lines before a line of a shape.
+func (s *survey) replaySkipped(next *lineShape) {
+	slices.SortFunc(s.skippedShapes, func(a, b *lineShape) int { return cmp.Compare(a.number, b.number) })
+	for _, sh := range s.skippedShapes {
 		for _, metric := range sh.metrics { // steps that count values must count the skipped ones
 			if _, has := s.choice.steps[metric]; has {
-				s.choice.steps[metric] += int64(sh.skipped)
+				s.choice.steps[metric] += int64(sh.skippedLines)
 			}
 		}
-		sh.skipped = 0
+		sh.skippedLines = 0
 		if sh != next {
-			s.scanner.familiar = true
-			s.scanner.read(sh.latest) // its values lack their own context
+			s.scanner.skipsDiscovery = true
+			s.scanner.findValues(sh.latest) // its values lack their own context
 		}
 	}
-	s.waiting = s.waiting[:0]
+	s.skippedShapes = s.skippedShapes[:0]
 }
 
-func (s *survey) parse(sh *shape, line []byte, start, end int64) {
-	s.scanner.familiar = sh.stride() > 1 && sh.seen > firstLines && sh.seen < sh.total
-	f := s.scanner.finding(line, start, end)
+func (s *survey) parse(sh *lineShape, line []byte, start, end int64) {
+	s.scanner.skipsDiscovery = sh.stride() > 1 && sh.seenLines > firstLines && sh.seenLines < sh.total
+	f := s.scanner.scanLine(line, start, end)
 	for i := range f.values { // a sample does not show how many values each epoch has
-		f.values[i].mayWait = f.values[i].mayWait && sh.stride() == 1
+		f.values[i].mayBeDeferred = f.values[i].mayBeDeferred && sh.stride() == 1
 	}
-	earlier, now := s.held.settle(&f)
-	s.take(s.holder, earlier)
+	earlier, now := s.heldBack.releaseFinal(&f)
+	s.recordValues(s.holder, earlier)
 	sh.metrics = sh.metrics[:0]
-	sh.near = false
+	sh.isNearStep = false
 	s.holder = sh
-	s.take(sh, now)
+	s.recordValues(sh, now)
 }
 
-// take records the values of a line of a shape.
-func (s *survey) take(sh *shape, values []Value) {
+// recordValues records the values of a line of a shape.
+func (s *survey) recordValues(sh *lineShape, values []Value) {
 	if len(values) == 0 {
 		return
 	}
 	for i := range values {
-		if !values[i].renamed {
-			s.printed[values[i].Metric] = true
+		if !values[i].isRenamed {
+			s.printedMetrics[values[i].Metric] = true
 		}
 	}
 	points := s.choice.Take(values)
 	for _, p := range points {
-		s.begun = s.begun || s.hasRule(p.Metric)
+		s.hasRuleValue = s.hasRuleValue || s.hasRule(p.Metric)
 	}
 	for _, p := range points {
-		at, known := s.places[p.Metric]
+		at, known := s.curveIndex[p.Metric]
 		if !known {
-			at, s.curves = len(s.curves), append(s.curves, Curve{Metric: p.Metric, Startup: !s.begun})
-			s.places[p.Metric] = at
+			at, s.curves = len(s.curves), append(s.curves, Curve{Metric: p.Metric, Startup: !s.hasRuleValue})
+			s.curveIndex[p.Metric] = at
 		}
 		c := &s.curves[at]
 		if p.Anew {
@@ -310,10 +310,10 @@ func (s *survey) take(sh *shape, values []Value) {
 		}
 		c.Points, sh.metrics = append(c.Points, p), append(sh.metrics, p.Metric)
 	}
-	if len(points) > 0 && sh.seen > sh.lastSeen {
+	if len(points) > 0 && sh.seenLines > sh.lastSeen {
 		step := points[0].Step
-		perLine := float64(step-sh.lastStep) / float64(sh.seen-sh.lastSeen)
-		sh.near = step <= s.step && float64(s.step-step) <= 3*perLine*float64(sh.stride())
-		sh.lastStep, sh.lastSeen = step, sh.seen
+		perLine := float64(step-sh.lastStep) / float64(sh.seenLines-sh.lastSeen)
+		sh.isNearStep = step <= s.step && float64(s.step-step) <= 3*perLine*float64(sh.stride())
+		sh.lastStep, sh.lastSeen = step, sh.seenLines
 	}
 }

@@ -27,7 +27,7 @@ type table struct {
 	Margin []Cell   `json:"margin,omitempty"`
 	// Gaps has, for each metric, the path of a cell that lacks its number. In another trial, that cell may be the one that is recorded.
 	Gaps map[string][]string `json:"gaps,omitempty"`
-	// Earlier has the values so far, ordered by step, unless the table is Unsortable: see [table.inOrder].
+	// Earlier has the values so far, ordered by step, unless the table is Unsortable: see [table.sortByStep].
 	Earlier    []earlierValue `json:"earlier,omitempty"`
 	Unsortable bool           `json:"unsortable,omitempty"`
 }
@@ -55,9 +55,9 @@ const (
 // boxDrawing is the first byte of the characters that draw lines, such as │.
 const boxDrawing = 0xe2
 
-// inTable reads a line of a table. It reports whether the line belongs to one, as a row, as the
+// readTableLine reads a line of a table. It reports whether the line belongs to one, as a row, as the
 // headings or as a rule.
-func (s *Scanner) inTable(line string, step Step) bool {
+func (s *Scanner) readTableLine(line string, step Step) bool {
 	t := &s.state.Table
 	if len(line) > maxRow || (len(t.Headings) == 0 && strings.IndexByte(line, '=') >= 0) {
 		return false
@@ -66,9 +66,9 @@ func (s *Scanner) inTable(line string, step Step) bool {
 	if isRule {
 		return len(t.Headings) > 0
 	}
-	inner := onlyCells(line)
+	inner := trimTableBorders(line)
 	indent := max(strings.LastIndex(inner, ": "), strings.LastIndex(inner, "] ")) + len(": ")
-	if indent < len(": ") || (indent != t.Indent && number.MatchString(inner[indent:])) {
+	if indent < len(": ") || (indent != t.Indent && standaloneNumber.MatchString(inner[indent:])) {
 		indent = 0
 	}
 	inner = strings.Repeat(" ", indent) + inner[indent:]
@@ -80,14 +80,14 @@ func (s *Scanner) inTable(line string, step Step) bool {
 			return true // the headings of the labels, as pandas prints them
 		}
 	}
-	found, known := s.headings(inner)
+	found, known := s.parseHeadings(inner)
 	found.Indent = indent
 	if len(t.Headings) > 0 {
-		if cells, label, is := t.row(inner); !is && t.hasGaps(cells, known) {
-			return s.inRow(line, inner, cells, label, step)
+		if cells, label, is := t.parseRow(inner); !is && t.hasGaps(cells, known) {
+			return s.readTableRow(line, inner, cells, label, step)
 		}
 	}
-	continued := found.Lined && t.Lined && !t.Begun && len(found.Headings) == len(t.Headings) && !number.MatchString(inner)
+	continued := found.Lined && t.Lined && !t.Begun && len(found.Headings) == len(t.Headings) && !standaloneNumber.MatchString(inner)
 	if continued || known {
 		for i := 0; continued && i < len(t.Headings); i++ {
 			found.Headings[i].Text = strings.TrimSpace(t.Headings[i].Text + " " + found.Headings[i].Text)
@@ -98,7 +98,7 @@ func (s *Scanner) inTable(line string, step Step) bool {
 	}
 	if len(found.Headings) > 2 { // another table begins, whose rows may have the names
 		*t = found
-		if found.Steps || s.discovers || slices.ContainsFunc(found.Headings, func(h Cell) bool { return valued.MatchString(h.Text) }) {
+		if found.Steps || s.isDiscovery || slices.ContainsFunc(found.Headings, func(h Cell) bool { return nameWithValue.MatchString(h.Text) }) {
 			*t = table{}
 		}
 		return false
@@ -106,18 +106,18 @@ func (s *Scanner) inTable(line string, step Step) bool {
 	if len(t.Headings) == 0 {
 		return false
 	}
-	cells, label, is := t.row(inner)
+	cells, label, is := t.parseRow(inner)
 	if !is {
 		if !t.Steps {
 			*t = table{}
 		}
 		return false
 	}
-	return s.inRow(line, inner, cells, label, step)
+	return s.readTableRow(line, inner, cells, label, step)
 }
 
-// inRow reads a row of the current table, and reports whether it has a value. inner is the line without what surrounds the cells.
-func (s *Scanner) inRow(line, inner string, cells []Cell, label string, step Step) bool {
+// readTableRow reads a row of the current table, and reports whether it has a value. inner is the line without what surrounds the cells.
+func (s *Scanner) readTableRow(line, inner string, cells []Cell, label string, step Step) bool {
 	t := &s.state.Table
 	t.Begun = true
 	if isEmpty := func(c Cell) bool { return c.Text == "" }; !t.Steps && s.isMetric(label) && slices.ContainsFunc(cells, isEmpty) {
@@ -125,19 +125,19 @@ func (s *Scanner) inRow(line, inner string, cells []Cell, label string, step Ste
 	}
 	counters := 0
 	for i, h := range t.Headings {
-		if isStep(h.Text) {
+		if isStepName(h.Text) {
 			if n, _, ok := stepAfter(cells[i].Text); ok {
-				step, counters = Step{N: n, Says: labelled}, counters+1
+				step, counters = Step{N: n, Says: stepLabeled}, counters+1
 			}
 		}
 	}
-	row, before := t.labelled(inner, cells, label), len(s.found)
-	s.others = 0
+	row, before := t.labelRow(inner, cells, label), len(s.found)
+	s.claimedCount = 0
 	for i := range s.names {
-		s.fromRow(&s.names[i], &row, Value{Step: step, Line: line, Form: Column | s.out})
+		s.addRowValue(&s.names[i], &row, Value{Step: step, Line: line, Form: Column | s.stream})
 	}
 	if counters == 1 {
-		s.found = append(s.found[:before], t.inOrder(s.found[before:])...)
+		s.found = append(s.found[:before], t.sortByStep(s.found[before:])...)
 	}
 	return len(s.found) > before
 }
@@ -151,8 +151,8 @@ func mayBeHeadings(line []byte) bool {
 	return bytes.Contains(line, []byte("  ")) || bytes.ContainsAny(line, "\t|") || mayBeCSV
 }
 
-// number matches a number that is no part of a name such as AP50.
-var number = regexp.MustCompile(`(?:^|\W)\d`)
+// standaloneNumber matches a number that is no part of a name such as AP50.
+var standaloneNumber = regexp.MustCompile(`(?:^|\W)\d`)
 
 // barBehind matches a progress bar behind the headings or behind a row.
 var barBehind = regexp.MustCompile(`[ :]*\d+%(?:\|[█-▏ #]*\|| ━).*`)
@@ -160,12 +160,12 @@ var barBehind = regexp.MustCompile(`[ :]*\d+%(?:\|[█-▏ #]*\|| ━).*`)
 // squareUnit matches a unit in square brackets behind a heading: Mean [ms].
 var squareUnit = regexp.MustCompile(`(\pL )\[([\pL%/]{1,6})\]`)
 
-// onlyCells returns a line without the marks at its ends, and without a progress bar behind it: mAP50-95): 100%|███
-func onlyCells(line string) string {
+// trimTableBorders returns a line without the marks at its ends, and without a progress bar behind it: mAP50-95): 100%|███
+func trimTableBorders(line string) string {
 	if strings.Contains(line, "%") {
 		line = barBehind.ReplaceAllString(line, "")
 	}
-	line = oneMark.Replace(line)
+	line = asciiBars.Replace(line)
 	if strings.HasPrefix(strings.TrimLeft(line, " "), "|") {
 		line = strings.Replace(strings.TrimSuffix(strings.TrimRight(line, " "), "|"), "|", " ", 1)
 		if strings.Contains(line, "]") {
@@ -177,7 +177,7 @@ func onlyCells(line string) string {
 
 // isFold reports whether a heading names one of several folds.
 func isFold(heading string) bool {
-	label, _ := single(heading)
+	label, _ := leadingPartLabel(heading)
 	return strings.HasPrefix(label, "fold") || strings.HasPrefix(label, "cv")
 }
 
@@ -187,7 +187,7 @@ func meanOfFolds(headings, cells []Cell) (mean float64, at int) {
 	for i, h := range slices.Backward(headings) {
 		if isFold(h.Text) {
 			number, _, r := readValue(cells[i].Text, new(decimalMark))
-			if r != whole {
+			if r != validNumber {
 				return 0, -1
 			}
 			mean += number
@@ -201,24 +201,24 @@ func meanOfFolds(headings, cells []Cell) (mean float64, at int) {
 	return mean / float64(folds), at
 }
 
-func isStep(heading string) bool {
+func isStepName(heading string) bool {
 	heading = strings.ToLower(heading)
-	return heading == "#" || heading == "epochs" || slices.Contains(labels, heading)
+	return heading == "#" || heading == "epochs" || slices.Contains(stepLabels, heading)
 }
 
 // Cells returns what may be the cells of a line.
 func Cells(line string) []Cell {
-	cells, _, _ := cellsOf(onlyCells(line))
+	cells, _, _ := cellsOf(trimTableBorders(line))
 	return cells
 }
 
 // cellsOf returns what may be the cells of a line, and its words if no marks stand between the cells. They are tight if single spaces stand
 // between the cells, or between the words of a sentence.
 func cellsOf(line string) (cells, words []Cell, tight bool) {
-	cells = split(line)
+	cells = splitCells(line)
 	if cells == nil {
-		words = wordsOf(line)
-		cells = phrases(words)
+		words = wordCells(line)
+		cells = joinAdjacentWords(words)
 		if len(cells) == 1 {
 			return words, words, true
 		}
@@ -226,19 +226,19 @@ func cellsOf(line string) (cells, words []Cell, tight bool) {
 	return cells, words, false
 }
 
-// headings returns the table that begins with the line. known says that one of its headings is a
+// parseHeadings returns the table that begins with the line. known says that one of its headings is a
 // metric's name or a part of it. Headings are words without numbers.
-func (s *Scanner) headings(line string) (t table, known bool) {
-	if alone := titleOn(line); s.isMetric(alone) { // a table of one column
+func (s *Scanner) parseHeadings(line string) (t table, known bool) {
+	if alone := trimTitleFrame(line); s.isMetric(alone) { // a table of one column
 		return table{Headings: []Cell{{Text: alone}}}, true
 	}
 	if strings.ContainsAny(line, "={}[]") || strings.Contains(line, ": ") || strings.HasSuffix(line, ":") {
 		return t, false
 	}
 	t.Lined = strings.ContainsAny(line, lineMarks)
-	t.Commas = markOf(line) == ","
+	t.Commas = cellDelimiter(line) == ","
 	cells, words, tight := cellsOf(line)
-	if len(cells) > maxColumns || slices.ContainsFunc(cells, func(h Cell) bool { return diverged.MatchString(h.Text) }) {
+	if len(cells) > maxColumns || slices.ContainsFunc(cells, func(h Cell) bool { return nameWithNonFinite.MatchString(h.Text) }) {
 		return t, false
 	}
 	texts, phases := 0, 0
@@ -248,7 +248,7 @@ func (s *Scanner) headings(line string) (t table, known bool) {
 		}
 		named := s.isMetric(h.Text)
 		number := isDigit((strings.TrimLeft(h.Text, "(") + " ")[0]) || isNumber(h.Text)
-		if quantile := strings.HasSuffix(h.Text, "%") && !tight; quantile && (!t.Lined || threeNames(cells)) {
+		if quantile := strings.HasSuffix(h.Text, "%") && !tight; quantile && (!t.Lined || hasThreeNames(cells)) {
 			number = false
 		}
 		isSentence := tight && strings.ContainsAny(h.Text, ",;")
@@ -262,7 +262,7 @@ func (s *Scanner) headings(line string) (t table, known bool) {
 			phases++
 		}
 		isSolverTime := texts == 1 && strings.EqualFold(h.Text, "time")
-		t.Steps = t.Steps || isStep(h.Text) || isSolverTime
+		t.Steps = t.Steps || isStepName(h.Text) || isSolverTime
 		for i := range s.names {
 			if !known && !tight {
 				known = s.names[i].hasPart(h.Text) || s.names[i].endsWith(h.Text)
@@ -273,7 +273,7 @@ func (s *Scanner) headings(line string) (t table, known bool) {
 	if !known && texts > 1 && slices.ContainsFunc(words, isMetric) && !slices.ContainsFunc(words, isValue) {
 		cells, known = words, true // some of the headings have single spaces between them
 	}
-	if slices.ContainsFunc(cells, func(h Cell) bool { return valued.MatchString(h.Text) }) {
+	if slices.ContainsFunc(cells, func(h Cell) bool { return nameWithValue.MatchString(h.Text) }) {
 		phases = 0
 	}
 	hasClearColumns := t.Lined || (texts > 2 && !tight)
@@ -285,29 +285,29 @@ func (s *Scanner) headings(line string) (t table, known bool) {
 	return t, known
 }
 
-// diverged matches a name with a value that has no digits, which only looks like a heading.
-var diverged = regexp.MustCompile(`^\pL.* -?(?:nan|NaN|inf)$`)
+// nameWithNonFinite matches a name with a value that has no digits, which only looks like a heading.
+var nameWithNonFinite = regexp.MustCompile(`^\pL.* -?(?:nan|NaN|inf)$`)
 
-// valued matches a name with its value, which only looks like a heading: End of training | test loss 21.18.
-var valued = regexp.MustCompile(`^\pL.* -?\d+\.\d+$`)
+// nameWithValue matches a name with its value, which only looks like a heading: End of training | test loss 21.18.
+var nameWithValue = regexp.MustCompile(`^\pL.* -?\d+\.\d+$`)
 
-// threeNames reports whether at least three headings are names. Then others may be quantiles: Stat | 2.5% | 50% | Avg | Max.
-func threeNames(cells []Cell) bool {
+// hasThreeNames reports whether at least three headings are names. Then others may be quantiles: Stat | 2.5% | 50% | Avg | Max.
+func hasThreeNames(cells []Cell) bool {
 	return len(slices.DeleteFunc(slices.Clone(cells), func(h Cell) bool { return h.Text == "" || isNumber(h.Text) })) >= 3
 }
 
-// row returns the cell under each heading, and the text that tells the row apart from others: that before
+// parseRow returns the cell under each heading, and the text that tells the row apart from others: that before
 // the first heading, or else the first one that is no number. It reports whether the line is a row of the
 // table. Each number must stand under a heading of its own, or the line must have as many words as the
 // table has columns.
-func (t *table) row(line string) (cells []Cell, label string, is bool) {
+func (t *table) parseRow(line string) (cells []Cell, label string, isRow bool) {
 	cells = t.split(line)
 	if cells == nil && len(t.Headings) == 1 {
-		cells = wordsOf(behindIndex(line))
+		cells = wordCells(trimRIndex(line))
 	} else if cells == nil {
-		cells = wordsOf(line)
+		cells = wordCells(line)
 		if !t.Steps || len(cells) != len(t.Headings) {
-			cells, label = t.underHeadings(cells)
+			cells, label = t.alignToHeadings(cells)
 		}
 	}
 	if len(cells) != len(t.Headings) {
@@ -334,9 +334,9 @@ func (t *table) row(line string) (cells []Cell, label string, is bool) {
 	return cells, label, len(cells) > 2 && (aligned || t.split(line) != nil)
 }
 
-// underHeadings returns the cell under each heading, and the words before the first heading. It returns no cells if a word stands
+// alignToHeadings returns the cell under each heading, and the words before the first heading. It returns no cells if a word stands
 // under two headings, or two numbers under one.
-func (t *table) underHeadings(words []Cell) (cells []Cell, before string) {
+func (t *table) alignToHeadings(words []Cell) (cells []Cell, before string) {
 	cells = make([]Cell, len(t.Headings))
 	for _, w := range words {
 		under := -1
@@ -367,14 +367,14 @@ func (t *table) underHeadings(words []Cell) (cells []Cell, before string) {
 
 func isNumber(cell string) bool {
 	_, _, r := readValue(cell, new(decimalMark))
-	return r == whole
+	return r == validNumber
 }
 
-// oneMark replaces the lines between columns by a mark. The text keeps its length.
-var oneMark = strings.NewReplacer("│", "  |", "┃", "  |", "║", "  |")
+// asciiBars replaces the lines between columns by a mark. The text keeps its length.
+var asciiBars = strings.NewReplacer("│", "  |", "┃", "  |", "║", "  |")
 
-// markOf returns what separates the cells of a line: lines, tabs, or commas if it has no spaces. It is empty for any other line.
-func markOf(line string) string {
+// cellDelimiter returns what separates the cells of a line: lines, tabs, or commas if it has no spaces. It is empty for any other line.
+func cellDelimiter(line string) string {
 	switch rest := strings.TrimLeft(line, " \t"); {
 	case strings.Contains(rest, "|") && !strings.Contains(rest, "\t|\t"):
 		return "|"
@@ -386,18 +386,18 @@ func markOf(line string) string {
 	return ""
 }
 
-// split returns the cells of a line that has marks between them, and nil for any other line.
-func split(line string) []Cell { return splitAt(line, markOf(line)) }
+// splitCells returns the cells of a line that has marks between them, and nil for any other line.
+func splitCells(line string) []Cell { return splitCellsAt(line, cellDelimiter(line)) }
 
 // split returns the cells of a row that has marks between them. Below headings with commas, the cells may have spaces.
 func (t *table) split(line string) []Cell {
 	if t.Commas && strings.Count(line, ",") == len(t.Headings)-1 && !strings.ContainsAny(line, "=:") {
-		return splitAt(line, ",")
+		return splitCellsAt(line, ",")
 	}
-	return split(line)
+	return splitCells(line)
 }
 
-func splitAt(line, mark string) (cells []Cell) {
+func splitCellsAt(line, mark string) (cells []Cell) {
 	if mark == "" {
 		return nil
 	}
@@ -417,8 +417,8 @@ func splitAt(line, mark string) (cells []Cell) {
 	return cells
 }
 
-// wordsOf splits a line at spaces. A unit of time belongs to the number before it: 17636 ns.
-func wordsOf(line string) []Cell {
+// wordCells splits a line at spaces. A unit of time belongs to the number before it: 17636 ns.
+func wordCells(line string) []Cell {
 	var words []Cell
 	column, from, start := 0, 0, -1
 	for i, r := range line + " " {
@@ -427,7 +427,7 @@ func wordsOf(line string) []Cell {
 			start, from = i, column
 		case r == ' ' && start >= 0:
 			text := line[start:i]
-			if n := len(words); n > 0 && from-words[n-1].To == 1 && isTime(text) && isNumber(words[n-1].Text) {
+			if n := len(words); n > 0 && from-words[n-1].To == 1 && isTimeUnit(text) && isNumber(words[n-1].Text) {
 				words[n-1].Text, words[n-1].To = words[n-1].Text+" "+text, column
 			} else {
 				words = append(words, Cell{text, from, column, start})
@@ -439,8 +439,8 @@ func wordsOf(line string) []Cell {
 	return words
 }
 
-// phrases joins the words that have a single space between them, because a heading may have several words.
-func phrases(words []Cell) (joined []Cell) {
+// joinAdjacentWords joins the words that have a single space between them, because a heading may have several words.
+func joinAdjacentWords(words []Cell) (joined []Cell) {
 	for _, w := range words {
 		if n := len(joined); n > 0 && w.From-joined[n-1].To == 1 {
 			joined[n-1].Text, joined[n-1].To = joined[n-1].Text+" "+w.Text, w.To
@@ -452,16 +452,16 @@ func phrases(words []Cell) (joined []Cell) {
 }
 
 // matchesHeading reports whether a heading is the metric's name, or similar to it.
-func (n *name) matchesHeading(heading string) bool {
+func (n *metricName) matchesHeading(heading string) bool {
 	if heading == n.text {
 		return true
 	}
-	return len(heading) <= 2*len(n.text)+8 && len(n.words) > 0 && heading != "" && n.similarAt(heading, 0) == len(heading)
+	return len(heading) <= 2*len(n.text)+8 && len(n.words) > 0 && heading != "" && n.matchSimilarAt(heading, 0) == len(heading)
 }
 
-// kindUnder returns the kind of the metric's values under a heading: Whole if it is the metric's name, or what
+// kindUnderHeading returns the kind of the metric's values under a heading: Whole if it is the metric's name, or what
 // the word before the name says, as in Validation Accuracy. It returns 0 if the metric is not there.
-func (n *name) kindUnder(heading string) Kind {
+func (n *metricName) kindUnderHeading(heading string) Kind {
 	heading = strings.Trim(withoutUnit(heading), "()")
 	if n.matchesHeading(heading) {
 		return Whole
@@ -474,23 +474,23 @@ func (n *name) kindUnder(heading string) Kind {
 }
 
 // hasPart reports whether all telling words of a text are words of the metric's name, and not the whole name.
-func (n *name) hasPart(text string) bool {
-	if len(n.telling) < 2 || len(text) > 64 {
+func (n *metricName) hasPart(text string) bool {
+	if len(n.keywords) < 2 || len(text) > 64 {
 		return false
 	}
-	words := tellingIn(text)
-	return len(words) > 0 && len(words) < len(n.telling) &&
-		!slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(n.telling, word) })
+	words := distinctiveWords(text)
+	return len(words) > 0 && len(words) < len(n.keywords) &&
+		!slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(n.keywords, word) })
 }
 
-// madeOf reports whether a row and a column have the telling words of the metric's name between them, and no others.
-func (n *name) madeOf(row, column string) bool {
-	return n.hasPart(row) && n.hasPart(column) && slices.Equal(tellingIn(row+" "+column), n.telling)
+// isMadeOf reports whether a row and a column have the telling words of the metric's name between them, and no others.
+func (n *metricName) isMadeOf(row, column string) bool {
+	return n.hasPart(row) && n.hasPart(column) && slices.Equal(distinctiveWords(row+" "+column), n.keywords)
 }
 
-// section remembers the section of a table that the line begins. Stable-Baselines writes |
+// updateSection remembers the section of a table that the line begins. Stable-Baselines writes |
 // rollout/ | | and then | ep_rew_mean | 21.5 |.
-func (p *page) section(line string) {
+func (p *scanState) updateSection(line string) {
 	first, rest, ok := strings.Cut(strings.TrimPrefix(line, "|"), "|")
 	if !ok || line[0] != '|' {
 		p.Section = ""

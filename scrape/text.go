@@ -14,49 +14,49 @@ const manyValues = 16
 
 // printedLine is a line with what it says about all of its values.
 type printedLine struct {
-	text string
-	step Step
-	part Kind   // the best kind that its values can have; 0 until it is asked for
-	of   string // which fold or class the values are of
+	text      string
+	step      Step
+	maxKind   Kind   // the best kind that its values can have; 0 until it is asked for
+	partLabel string // which fold or class the values are of
 }
 
-// byName finds the metrics whose names are on the line.
-func (s *Scanner) byName(text string, step Step) {
+// addByName finds the metrics whose names are on the line.
+func (s *Scanner) addByName(text string, step Step) {
 	line := printedLine{text: text, step: step}
-	s.whole = s.batches != "" || (s.bar == barOpen && step.Says != nothing)
-	if step.Says == told && (s.bar != barNone || s.whole) {
-		line.step.Says = labelled // the bar of an epoch is drawn again and again
+	s.mayBeRedrawn = s.batches != "" || (s.bar == barOpen && step.Says != noStep)
+	if step.Says == stepMentioned && (s.bar != barNone || s.mayBeRedrawn) {
+		line.step.Says = stepLabeled // the bar of an epoch is drawn again and again
 	}
 	for i := range s.names {
-		s.others = len(s.found)
-		s.places = s.names[i].places(text, s.state.Section, s.places[:0])
-		for _, p := range s.places {
-			s.valueAt(&s.names[i], &line, p)
+		s.claimedCount = len(s.found)
+		s.nameMatches = s.names[i].appendMatches(text, s.state.Section, s.nameMatches[:0])
+		for _, p := range s.nameMatches {
+			s.addValueAt(&s.names[i], &line, p)
 		}
 	}
-	if len(s.found) > len(s.names) && slices.ContainsFunc(s.found, func(v Value) bool { return v.named }) {
-		s.found = withoutPhrases(s.found)
+	if len(s.found) > len(s.names) && slices.ContainsFunc(s.found, func(v Value) bool { return v.hasKindWord }) {
+		s.found = preferBareNames(s.found)
 	}
 	slices.SortStableFunc(s.found, func(a, b Value) int { return cmp.Compare(a.At, b.At) })
 }
 
-// valueAt adds the value of a metric whose name stands at a place of the line, if there is one.
-func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
-	if s.history(n, line, p) {
+// addValueAt adds the value of a metric whose name stands at a place of the line, if there is one.
+func (s *Scanner) addValueAt(n *metricName, line *printedLine, p nameMatch) {
+	if s.addHistoryValues(n, line, p) {
 		return
 	}
 	v := Value{Metric: n.text, Line: line.text, Step: line.step}
-	if at := NumberBefore(line.text, p.start, p.end); at >= 0 && !n.unit && !p.half && s.bar == barNone {
+	if at := NumberBefore(line.text, p.start, p.end); at >= 0 && !n.mayBeUnit && !p.lacksPhase && s.bar == barNone {
 		v.At = at
 		v.Kind = Other
-		v.Form = Spaced | s.out
-		s.add(v, line.text[at:])
+		v.Form = Spaced | s.stream
+		s.addValue(v, line.text[at:])
 		return
 	}
 	from, form, between := valueAfter(line.text, p)
-	hasSeveralNumbers := from > 0 && followed(line.text[from:])
+	hasSeveralNumbers := from > 0 && startsWithTwoNumbers(line.text[from:])
 	if hasSeveralNumbers || strings.HasPrefix(line.text[p.end:], ",") {
-		if at := inLists(line.text, p); at > 0 {
+		if at := valueInParallelLists(line.text, p); at > 0 {
 			from, form, between = at, Named, ""
 		}
 	}
@@ -64,27 +64,27 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 	if at > 0 {
 		from, form, between = at, Named, ""
 		p.start, p.kind = names, Whole
-		if before := strings.TrimRight(line.text[:names], " "); Phase(lastName(before)) != 0 { // of Train Loss/Acc, also the second one is of the training
-			between, p.start = lastName(before), len(before)
+		if before := strings.TrimRight(line.text[:names], " "); Phase(trailingName(before)) != 0 { // of Train Loss/Acc, also the second one is of the training
+			between, p.start = trailingName(before), len(before)
 		}
 	}
-	if from == 0 || (form == Spaced && n.unit) {
-		if at := unitOf(line.text, n, p); at >= 0 {
+	if from == 0 || (form == Spaced && n.mayBeUnit) {
+		if at := numberBeforeUnit(line.text, n, p); at >= 0 {
 			s.addValueBeforeUnit(n, v, at)
 			return
 		}
 	}
 	if s.bar == barNone && len(s.found) < manyValues {
-		for _, b := range s.phasesBeside(line.text, p) {
+		for _, b := range s.numbersWithPhases(line.text, p) {
 			from = 0
 			if n.phase != 0 && b.kind != n.phase {
 				continue
 			}
-			v.At, v.Form = b.at, Similar|s.out
-			if kind, label := s.phrase(line.text, p, Named); kind == Other { // the absolute error is not the squared one
+			v.At, v.Form = b.at, Similar|s.stream
+			if kind, label := s.kindFromPrecedingWord(line.text, p, Named); kind == Other { // the absolute error is not the squared one
 				v.Label = label
 			}
-			s.judge(n, line, p, &v, b.kind, Whole, alone(line.text[b.at:]))
+			s.classifyAndAdd(n, line, p, &v, b.kind, Whole, firstSlashedNumber(line.text[b.at:]))
 		}
 	}
 	if from == 0 || (form != Assigned && s.bar == barPart) {
@@ -92,64 +92,64 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 	}
 	text := line.text[from:]
 	if at > 0 {
-		text = alone(text)
+		text = firstSlashedNumber(text)
 	}
-	kind, label := s.phrase(line.text, p, form)
-	if kind == 0 || (form == Spaced && !standsAlone(text)) {
+	kind, label := s.kindFromPrecedingWord(line.text, p, form)
+	if kind == 0 || (form == Spaced && !isStandaloneValue(text)) {
 		return
 	}
-	if s.bar == barLive && initial[label] {
+	if s.bar == barLive && initialWords[label] {
 		return
 	}
 	v.At = from
-	v.Form = form | s.out
+	v.Form = form | s.stream
 	v.Label = label
-	v.named = kind >= Mean
-	if p.similar || (n.unit && form == Named) { // frame P: kb/s: 376 is less than 215 kb/s
-		v.Form = min(form, Similar) | s.out
+	v.hasKindWord = kind >= Mean
+	if p.isSimilar || (n.mayBeUnit && form == Named) { // frame P: kb/s: 376 is less than 215 kb/s
+		v.Form = min(form, Similar) | s.stream
 	}
-	if p.half && n.hasSynonymIn(line.text[:from]) {
-		v.Form = Synonym | s.out
+	if p.lacksPhase && n.hasSynonymIn(line.text[:from]) {
+		v.Form = Synonym | s.stream
 	}
 	if kind == Whole && line.text[p.end] == '@' {
 		kind = Other // mAP@0.5 is not mAP
 	}
 	phase := phaseIn(between)
-	if _, of := factor(strings.TrimSpace(between)); between != "" && (of == "s" || of == "B/s" || of == "b/s") {
+	if _, of := splitUnitPrefix(strings.TrimSpace(between)); between != "" && (of == "s" || of == "B/s" || of == "b/s") {
 		v.Unit, between = strings.TrimSpace(between), "" // bw (KiB/s): 376
 	}
 	if phase == 0 {
 		phase = s.phaseAt(p.start)
-		if p.half && phase == n.phase && (len(s.phases) == 0 || s.phases[0].at >= p.start) && s.bar == barNone {
-			v.guess = s.state.titledAgain(n.text)
+		if p.lacksPhase && phase == n.phase && (len(s.phases) == 0 || s.phases[0].at >= p.start) && s.bar == barNone {
+			v.isGuess = s.state.markTitled(n.text)
 		}
 		v.Label = cmp.Or(strings.TrimSpace(label+" "+between), s.batches)
-		if v.Label == "" && phase == 0 && line.step.Says <= told && len(s.found) < manyValues {
-			if over := meanOver.FindStringSubmatch(text[:min(len(text), maxQuoted/2)]); over != nil {
+		if v.Label == "" && phase == 0 && line.step.Says <= stepMentioned && len(s.found) < manyValues {
+			if over := meanOver.FindStringSubmatch(text[:min(len(text), maxExcerpt/2)]); over != nil {
 				v.Label = over[1]
 			} else if row := RowOn(line.text[:from]); row != "" {
 				v.Label, kind = row, min(kind, Single)
 			} else {
 				v.Label = subjectOf(line.text[:p.start])
-				v.loose = v.Label != ""
+				v.hasLooseLabel = v.Label != ""
 			}
 		}
 	}
-	s.judge(n, line, p, &v, phase, kind, text)
+	s.classifyAndAdd(n, line, p, &v, phase, kind, text)
 }
 
 // addValueBeforeUnit adds the number at an offset of the value's line, whose unit is the metric's name: 215 kb/s.
-func (s *Scanner) addValueBeforeUnit(n *name, v Value, at int) {
+func (s *Scanner) addValueBeforeUnit(n *metricName, v Value, at int) {
 	v.At = at
-	v.Kind, v.Form = Whole, Spaced|s.out
-	v.loose = !n.unit
-	v.Label = subjectOf(v.Line[:at]) + strings.Repeat("'", len(s.found)-s.others)
+	v.Kind, v.Form = Whole, Spaced|s.stream
+	v.hasLooseLabel = !n.mayBeUnit
+	v.Label = subjectOf(v.Line[:at]) + strings.Repeat("'", len(s.found)-s.claimedCount)
 	if s.bar == barLive {
 		v.Kind = Running
-	} else if !n.unit {
+	} else if !n.mayBeUnit {
 		v.Kind = Other // 75166 bytes
 	}
-	s.add(v, v.Line[at:])
+	s.addValue(v, v.Line[at:])
 }
 
 // rowLabel matches the word before the first of several names with values: LOC: precision: 94%; recall: 96%
@@ -157,15 +157,15 @@ var rowLabel = regexp.MustCompile(`(?:^|\s)(\pL[\w-]*): +\pL[\w-]*(?:[:=] *| +)(
 
 // RowOn returns the word with which a line says that its values are of one of several things, such as a class; empty if it does not.
 func RowOn(line string) string {
-	if row := rowLabel.FindStringSubmatch(line); row != nil && telling(wordForm(row[1])) {
+	if row := rowLabel.FindStringSubmatch(line); row != nil && isDistinctive(normalizeWord(row[1])) {
 		return row[1]
 	}
 	return ""
 }
 
-// judge adds a value whose phase is known, with the kind that its line and its block give it. The text begins with its number.
-func (s *Scanner) judge(n *name, line *printedLine, p place, v *Value, phase, kind Kind, text string) {
-	if p.half && phase != n.phase {
+// classifyAndAdd adds a value whose phase is known, with the kind that its line and its block give it. The text begins with its number.
+func (s *Scanner) classifyAndAdd(n *metricName, line *printedLine, p nameMatch, v *Value, phase, kind Kind, text string) {
+	if p.lacksPhase && phase != n.phase {
 		return
 	}
 	if kind == Other && phase != 0 { // the kind says nothing of the data
@@ -177,50 +177,50 @@ func (s *Scanner) judge(n *name, line *printedLine, p place, v *Value, phase, ki
 	case n.phase != 0: // the name itself says of which data the value is
 		v.Kind = min(kind, Whole)
 	default:
-		v.Kind = kindOn(kind, phase, line.step)
+		v.Kind = combineKinds(kind, phase, line.step)
 	}
 	if v.Kind > TestedPart {
-		if line.part == 0 {
-			line.part, line.of = s.partOn(line.text, v.At, phase, line.step)
+		if line.maxKind == 0 {
+			line.maxKind, line.partLabel = s.batchOrFoldKind(line.text, v.At, phase, line.step)
 		}
-		if line.part < v.Kind {
-			v.Kind, v.Label = line.part, cmp.Or(line.of, v.Label)
+		if line.maxKind < v.Kind {
+			v.Kind, v.Label = line.maxKind, cmp.Or(line.partLabel, v.Label)
 		}
 		if kind != Mean {
-			s.state.below(v)
+			s.state.labelByBlock(v)
 		}
 	}
 	if v.Kind == Part || v.Kind == TestedPart {
-		mean := meanSoFar(text)
-		awaitsLastBatch := len(mean) < len(text) && line.step.Says == nothing
-		s.whole = s.whole || awaitsLastBatch // only the mean of the last batch counts
+		mean := skipToRunningMean(text)
+		awaitsLastBatch := len(mean) < len(text) && line.step.Says == noStep
+		s.mayBeRedrawn = s.mayBeRedrawn || awaitsLastBatch // only the mean of the last batch counts
 		text = mean
 	}
-	s.add(*v, text)
+	s.addValue(*v, text)
 }
 
-// kindOn returns the kind of a value, from the kind that the words around the metric's name say and the phase
+// combineKinds returns the kind of a value, from the kind that the words around the metric's name say and the phase
 // that the line or its block says.
-func kindOn(kind, phase Kind, step Step) Kind {
+func combineKinds(kind, phase Kind, step Step) Kind {
 	switch {
 	case phase != 0 && (kind == Whole || kind == Mean):
 		return phase
-	case kind == Mean && step.Says != nothing: // of an epoch
+	case kind == Mean && step.Says != noStep: // of an epoch
 		return Whole
 	}
 	return kind
 }
 
-// withoutPhrases returns the values without those whose kind is a word before the name, if the line has the
+// preferBareNames returns the values without those whose kind is a word before the name, if the line has the
 // name alone, too: in Loss: 0.3, Val Loss: 0.4 the first one is loss.
-func withoutPhrases(found []Value) []Value {
+func preferBareNames(found []Value) []Value {
 	var alone []string // the metrics whose names stand alone
 	for i := range found {
-		if v := &found[i]; v.Kind == Whole && !v.named && !slices.Contains(alone, v.Metric) {
+		if v := &found[i]; v.Kind == Whole && !v.hasKindWord && !slices.Contains(alone, v.Metric) {
 			alone = append(alone, v.Metric)
 		}
 	}
-	return slices.DeleteFunc(found, func(v Value) bool { return v.named && slices.Contains(alone, v.Metric) })
+	return slices.DeleteFunc(found, func(v Value) bool { return v.hasKindWord && slices.Contains(alone, v.Metric) })
 }
 
 // withoutSpacedThousands joins the groups of digits in the number that a text begins with.
@@ -235,44 +235,44 @@ func withoutSpacedThousands(text string) string {
 	return strings.ReplaceAll(grouped[:len(grouped)-2], " ", "") + text[len(grouped)-2:]
 }
 
-// add adds a value if the text begins with its number, unless a longer name has claimed the number. The text is the rest of
+// addValue adds a value if the text begins with its number, unless a longer name has claimed the number. The text is the rest of
 // the line, or a cell of a table.
-func (s *Scanner) add(v Value, text string) {
-	for i := range s.found[:s.others] {
+func (s *Scanner) addValue(v Value, text string) {
+	for i := range s.found[:s.claimedCount] {
 		if s.found[i].At == v.At {
 			return
 		}
 	}
 	text = withoutSpacedThousands(text)
 	number, end, r := readValue(text, &s.state.Marks)
-	if r == noNumber && v.Label == best && strings.HasPrefix(text, "-") { // a solver has found no solution, only bounds
-		number, r = math.NaN(), whole
+	if r == noNumber && v.Label == bestLabel && strings.HasPrefix(text, "-") { // a solver has found no solution, only bounds
+		number, r = math.NaN(), validNumber
 	}
-	if r == ambiguous {
-		s.learnMarks(v.Line)
+	if r == ambiguousNumber {
+		s.learnDecimalMark(v.Line)
 		number, end, r = readValue(text, &s.state.Marks)
-		if r == ambiguous {
-			s.state.noteAmbiguous(v.Line)
+		if r == ambiguousNumber {
+			s.state.recordAmbiguousLine(v.Line)
 		}
 	}
-	if r != whole {
+	if r != validNumber {
 		return
 	}
-	if isInfinite(number) {
+	if isSolverInfinity(number) {
 		number = math.NaN()
 	}
 	above := v.Unit
-	v.Number, v.Unit = measured(number, text, end)
+	v.Number, v.Unit = readUnit(number, text, end)
 	v.Unit = cmp.Or(v.Unit, above)
-	v.last, v.mean = slices.Contains(s.last, v.Metric), slices.Contains(s.mean, v.Metric)
+	v.keepsLast, v.isAveraged = slices.Contains(s.lastMetrics, v.Metric), slices.Contains(s.meanMetrics, v.Metric)
 	s.found = append(s.found, v)
 }
 
 // spacedThousands matches a number with spaces between its thousands, and the beginning of its unit: 32 106 bytes
 var spacedThousands = regexp.MustCompile(`^\d{1,3}(?: \d{3})+ [A-Za-z]`)
 
-// isInfinite reports whether a solver uses a number as infinity, because it has found no solution: 1e+50.
-func isInfinite(number float64) bool {
+// isSolverInfinity reports whether a solver uses a number as infinity, because it has found no solution: 1e+50.
+func isSolverInfinity(number float64) bool {
 	size := math.Abs(number)
 	return size >= 1e20 && size == math.Pow10(int(math.Round(math.Log10(size))))
 }
@@ -280,39 +280,39 @@ func isInfinite(number float64) bool {
 // meanOver matches the words in brackets behind a number that say over what it is a mean: 2.1 [ms] (mean, across all requests).
 var meanOver = regexp.MustCompile(`^[^(]* \(((?:mean|average|avg)\b[^)\d]*)\)`)
 
-// soFar matches the value of a batch with the mean so far behind it: 0.91 (0.85).
-var soFar = regexp.MustCompile(`^[^\s(]+ *\( *([-+.\deE]+)\)`)
+// runningMean matches the value of a batch with the mean so far behind it: 0.91 (0.85).
+var runningMean = regexp.MustCompile(`^[^\s(]+ *\( *([-+.\deE]+)\)`)
 
-// meanSoFar returns the text from the mean in brackets on that stands behind the value of a batch. It returns the whole text if
+// skipToRunningMean returns the text from the mean in brackets on that stands behind the value of a batch. It returns the whole text if
 // there is none.
-func meanSoFar(text string) string {
-	if m := soFar.FindStringSubmatchIndex(text[:min(len(text), 64)]); m != nil {
+func skipToRunningMean(text string) string {
+	if m := runningMean.FindStringSubmatchIndex(text[:min(len(text), 64)]); m != nil {
 		return text[m[2]:]
 	}
 	return text
 }
 
-// explaining matches words between a name and its value that say of what the value is: Accuracy on the test set: 0.9. They
+// qualifierPhrase matches words between a name and its value that say of what the value is: Accuracy on the test set: 0.9. They
 // begin with a preposition or stand in brackets. A formula may follow: residuals (STDFIT) = sqrt(WSSR/ndf) : 0.07.
-var explaining = regexp.MustCompile(`^((?:(?i:on|of|for|over|in|after|at|with|score|value|no|en|sur|auf)\b|\)|@(?:[\d.]+:[\d.]+)?|\([^()]*\)|\[[^\[\]]*\])` +
+var qualifierPhrase = regexp.MustCompile(`^((?:(?i:on|of|for|over|in|after|at|with|score|value|no|en|sur|auf)\b|\)|@(?:[\d.]+:[\d.]+)?|\([^()]*\)|\[[^\[\]]*\])` +
 	`(?:[^()\[\],;|{]|\([^()]*\)|\[[^\[\]]*\]){0,100}?)(?:[:=]| is )\s*([-+.\d'"\[]|[\w.]+(?:[:=] *\d|ensor\(|rray\(|loat\d*\()|(?i:nan|inf)\b)`)
 
-// equals matches a word in place of a mark: accuracy is 0.9, accuracy is: 0.9
-var equals = regexp.MustCompile(`^is(?: ?: ?| )`)
+// copula matches a word in place of a mark: accuracy is 0.9, accuracy is: 0.9
+var copula = regexp.MustCompile(`^is(?: ?: ?| )`)
 
 // settingBefore matches the value of a setting that stands before the metric's: 15: 94.5%
 var settingBefore = regexp.MustCompile(`^\d[\d.,]*(?:: +| *= *)(?:\b|[-+.])`)
 
 // valueAfter returns the offset of the value behind a name, and the form in which it is printed. It
 // returns 0 if no value can follow. Words may stand between the name and the value.
-func valueAfter(line string, p place) (from int, form Form, between string) {
+func valueAfter(line string, p nameMatch) (from int, form Form, between string) {
 	rest := line[p.end:]
 	if dots := strings.TrimLeft(rest, " "); strings.HasPrefix(dots, "...") { // Objective......: 0.3
 		rest = strings.TrimLeft(dots, ".")
 	}
 	bare := strings.TrimLeft(rest, "'\"`*")
 	after := strings.TrimLeft(bare, " \t")
-	if p.similar && strings.HasPrefix(after, ".") { // Val. Acc.: 0.9
+	if p.isSimilar && strings.HasPrefix(after, ".") { // Val. Acc.: 0.9
 		after = strings.TrimLeft(after[1:], " ")
 	}
 	if after == "" {
@@ -325,35 +325,35 @@ func valueAfter(line string, p place) (from int, form Form, between string) {
 			form = Assigned
 		}
 		after = strings.TrimPrefix(after, ">") // loss => 0.3
-	} else if is := equals.FindString(after); is != "" {
+	} else if is := copula.FindString(after); is != "" {
 		after = after[len(is):]
 	} else if of, is := strings.CutPrefix(after, "of "); is && of != "" && isDigit(of[0]) { // an accuracy of 0.93
 		form, after = Spaced, of
-	} else if words := explaining.FindStringSubmatch(after); words != nil {
+	} else if words := qualifierPhrase.FindStringSubmatch(after); words != nil {
 		between, after = words[1], after[len(words[0])-len(words[2]):]
 		if setting := settingBefore.FindString(after); setting != "" { // Accuracy @ depth=15: 94.5%
 			between, after = between+"="+strings.TrimRight(setting, ":= "), after[len(setting):]
 		}
-		form, between = Similar, strings.Trim(moment.ReplaceAllString(between, ""), " )(")
+		form, between = Similar, strings.Trim(stepPhrase.ReplaceAllString(between, ""), " )(")
 	} else if len(after) == len(bare) || len(bare) < len(rest) {
 		return 0, 0, ""
 	} else {
 		form = Spaced
 	}
-	return len(line) - len(meanIn(strings.TrimLeft(after, " \t"))), form, between
+	return len(line) - len(skipToMean(strings.TrimLeft(after, " \t"))), form, between
 }
 
-// moment matches words that explain when a value was measured, and not what it is: MRR at step 100: 0.3
-var moment = regexp.MustCompile(`(?i)\b(?:at |after |in )?(?:epoch|step|iteration|iter|round|episode) *#?\d+|\b(?:at|after) \d+ (?:epoch|step|iteration|batche?|round|episode)s?\b`)
+// stepPhrase matches words that explain when a value was measured, and not what it is: MRR at step 100: 0.3
+var stepPhrase = regexp.MustCompile(`(?i)\b(?:at |after |in )?(?:epoch|step|iteration|iter|round|episode) *#?\d+|\b(?:at|after) \d+ (?:epoch|step|iteration|batche?|round|episode)s?\b`)
 
 var (
 	pair     = regexp.MustCompile(`^[A-Za-z]+[:=] *\d`)
 	meanPair = regexp.MustCompile(`(?i)\b(?:mean|average|avg|overall|total|all)[:=]`)
 )
 
-// meanIn returns the text from the mean on if the text is a list that has one: R:0.64 G:0.63 All:0.63, or min=3, avg=5. It
+// skipToMean returns the text from the mean on if the text is a list that has one: R:0.64 G:0.63 All:0.63, or min=3, avg=5. It
 // returns any other text as it is.
-func meanIn(text string) string {
+func skipToMean(text string) string {
 	if text != "" && isLetter(text[0]) && pair.MatchString(text) {
 		if mean := meanPair.FindStringIndex(text); mean != nil {
 			return strings.TrimLeft(text[mean[1]:], " ")
@@ -366,17 +366,17 @@ func meanIn(text string) string {
 // 4.505 ± 0.120 us/op, 99% aligned, 96% overall alignment, 120 effective words/s.
 var beforeUnit = regexp.MustCompile(`(?:^|[\s(\[,])([-+]?\.?\d[\d.,]*(?:[eE][-+]?\d+)?)(?:%| *±.*)?( [a-z]+)? {0,2}$`)
 
-// unitOf returns where the number begins of which a metric such as ns/op is the unit; -1 if there is none.
-func unitOf(line string, n *name, p place) (from int) {
+// numberBeforeUnit returns where the number begins of which a metric such as ns/op is the unit; -1 if there is none.
+func numberBeforeUnit(line string, n *metricName, p nameMatch) (from int) {
 	start, end := nextWord(line, p.end)
 	precedesWord := start == p.end+1 && end > start && line[p.end] == ' '
-	beginsPhrase := (!n.unit || n.phase != 0) && precedesWord
+	beginsPhrase := (!n.mayBeUnit || n.phase != 0) && precedesWord
 	if p.start == 0 || beginsPhrase {
 		return -1
 	}
 	const reach = 48 // how far a unit may be from the beginning of its number
 	from = max(0, p.start-reach)
-	if m := beforeUnit.FindStringSubmatchIndex(line[from:p.start]); m != nil && (m[4] < 0 || n.unit || means[strings.TrimSpace(line[from:][m[4]:m[5]])]) {
+	if m := beforeUnit.FindStringSubmatchIndex(line[from:p.start]); m != nil && (m[4] < 0 || n.mayBeUnit || meanWords[strings.TrimSpace(line[from:][m[4]:m[5]])]) {
 		return from + m[2]
 	}
 	return -1
@@ -410,9 +410,9 @@ func NumberBefore(line string, start, end int) int {
 // as in "loss nan detected".
 var afterValue = regexp.MustCompile(`(?i)^(?:\s*(?:[,;|)(/-]|$)|\t|  |(?: [\pL][\w/@.-]*){1,2}[:= ] *[-+]?(?:\.?\d|nan\b|inf\b))`)
 
-// standsAlone reports whether the number that s begins with is a value rather than a count of
+// isStandaloneValue reports whether the number that s begins with is a value rather than a count of
 // something. A value has a fraction, is not finite, or only punctuation or a gap follows it.
-func standsAlone(s string) bool {
+func isStandaloneValue(s string) bool {
 	end := strings.IndexAny(s, " \t,;|)")
 	if end < 0 {
 		return true

@@ -13,38 +13,38 @@ const titleFrame = "=*-#~─━"
 // titleStarts are the bytes that a title may begin with. Most lines need no further look.
 const titleStarts = titleFrame + "$tvedbcfTVEDBCF"
 
-// title reads the title of a block, which says what the next lines are about. It reports whether the line is one.
-func (s *Scanner) title(line string) bool {
-	if len(line) > maxQuoted {
+// readTitle reads the title of a block, which says what the next lines are about. It reports whether the line is one.
+func (s *Scanner) readTitle(line string) bool {
+	if len(line) > maxExcerpt {
 		return false
 	}
-	line = s.withoutPrefix(line)
+	line = s.stripTitlePrefix(line)
 	if hasDigit(line) {
 		if !strings.HasSuffix(line, ":") {
 			return false
 		}
-		on := onPhase.FindStringSubmatch(line)
+		on := phaseTitleEnd.FindStringSubmatch(line)
 		if on == nil {
 			return false
 		}
-		s.contextOn(line) // the title may have an epoch
+		s.readStepAndPhases(line) // the title may have an epoch
 		s.state.Phase, s.state.Titled = phaseIn(on[1]), nil
 		return true
 	}
 	trimmed := strings.TrimSpace(line)
-	text := titleOn(trimmed)
+	text := trimTitleFrame(trimmed)
 	if text == "" || strings.ContainsAny(text, "=,{}%/_"+lineMarks) || s.isMetric(text) {
 		return false
 	}
 	first, rest, _ := strings.Cut(text, " ")
 	framed := strings.ContainsRune(titleFrame, []rune(trimmed)[0])
-	beginsWithPhase := Phase(first) != 0 && (strings.HasSuffix(strings.TrimRight(trimmed, " {"), ":") || onlyFillers(rest))
-	title := framed || onPhase.MatchString(text) || beginsWithPhase
+	beginsWithPhase := Phase(first) != 0 && (strings.HasSuffix(strings.TrimRight(trimmed, " {"), ":") || hasOnlyFillers(rest))
+	title := framed || phaseTitleEnd.MatchString(text) || beginsWithPhase
 	phase := phaseIn(text)
 	if phase == 0 || !title {
 		return false
 	}
-	if inputs[strings.ToLower(lastName(text))] {
+	if inputTitleWords[strings.ToLower(trailingName(text))] {
 		phase = 0
 	}
 	s.state.Phase, s.state.Titled = phase, nil
@@ -54,8 +54,8 @@ func (s *Scanner) title(line string) bool {
 // prefixedTitle matches a title after a logger's prefix, an epoch or other words: 12:30:05 INFO valid result:
 var prefixedTitle = regexp.MustCompile(`(?i)^(.*[\s:\]])(((?:train|val|test|dev|eval)[a-z]*)(?:(?: set)? (?:results?|metrics))? ?:)\s*$`)
 
-// withoutPrefix returns the title that a line ends with, and notes the epoch before it. It returns any other line as it is.
-func (s *Scanner) withoutPrefix(line string) string {
+// stripTitlePrefix returns the title that a line ends with, and notes the epoch before it. It returns any other line as it is.
+func (s *Scanner) stripTitlePrefix(line string) string {
 	if !strings.HasSuffix(strings.TrimSpace(line), ":") {
 		return line
 	}
@@ -68,22 +68,22 @@ func (s *Scanner) withoutPrefix(line string) string {
 	word := m[3]
 	namesResults := strings.TrimRight(title, " :") != word
 	isTitle := (Phase(word) != 0 && namesResults) || phaseWord(line, len(prefix), len(prefix)+len(word)) != 0
-	hasMetric := slices.ContainsFunc(s.names, func(n name) bool { return len(n.places(line, "", nil)) > 0 }) ||
+	hasMetric := slices.ContainsFunc(s.names, func(n metricName) bool { return len(n.appendMatches(line, "", nil)) > 0 }) ||
 		slices.ContainsFunc(s.patterns, func(p pattern) bool { return len(p.find(line)) > 0 })
 	start, _ := nextWord(line, 0)
-	if fold, _ := single(line[start:]); !isTitle || hasMetric || fold != "" {
+	if fold, _ := leadingPartLabel(line[start:]); !isTitle || hasMetric || fold != "" {
 		return line
 	}
-	s.contextOn(prefix)
+	s.readStepAndPhases(prefix)
 	return title
 }
 
-// inputs are the last words of titles above what a program works on. No results follow "eval example:".
-var inputs = setOf("example sample prompt config configuration args arguments parameters")
+// inputTitleWords are the last words of titles above what a program works on. No results follow "eval example:".
+var inputTitleWords = setOf("example sample prompt config configuration args arguments parameters")
 
-// titledAgain notes that only the current title makes a value the metric's, as "Validation:" makes loss val_loss. It reports whether
+// markTitled notes that only the current title makes a value the metric's, as "Validation:" makes loss val_loss. It reports whether
 // the title did so before. An evaluation prints its title each time, so further values are probably those of the training.
-func (p *page) titledAgain(metric string) bool {
+func (p *scanState) markTitled(metric string) bool {
 	if slices.Contains(p.Titled, metric) {
 		return true
 	}
@@ -91,9 +91,9 @@ func (p *page) titledAgain(metric string) bool {
 	return false
 }
 
-// onPhase matches the end of a title that says of which data the next lines are: Performance on the training data. The time may stand
+// phaseTitleEnd matches the end of a title that says of which data the next lines are: Performance on the training data. The time may stand
 // behind it: Evaluating the model on the sts-dev dataset in epoch 0 after 100 steps:
-var onPhase = regexp.MustCompile(`(?i)\b(?:on|for) (?:the )?(?:\w+-)?((?:train|val|test|dev|eval)[a-z]*) ?(?:data ?set|data|set)(?: (?:in|at|after) (?:epoch|step|iteration).*)?:?$`)
+var phaseTitleEnd = regexp.MustCompile(`(?i)\b(?:on|for) (?:the )?(?:\w+-)?((?:train|val|test|dev|eval)[a-z]*) ?(?:data ?set|data|set)(?: (?:in|at|after) (?:epoch|step|iteration).*)?:?$`)
 
 // endsInData reports whether a line may end like this. It is fast, because it runs for every line.
 func endsInData(line []byte) bool {
@@ -106,31 +106,31 @@ func endsInColon(line []byte) bool {
 	return bytes.HasSuffix(bytes.TrimRight(line, " "), []byte(":"))
 }
 
-// titleOn returns a line without what programs put around titles.
-func titleOn(line string) string { return strings.Trim(line, titleFrame+"{ :.$'\"") }
+// trimTitleFrame returns a line without what programs put around titles.
+func trimTitleFrame(line string) string { return strings.Trim(line, titleFrame+"{ :.$'\"") }
 
 // isMetric reports whether a text is the name of a metric that is looked for.
 func (s *Scanner) isMetric(text string) bool {
-	return slices.ContainsFunc(s.names, func(n name) bool { return n.kindUnder(text) != 0 })
+	return slices.ContainsFunc(s.names, func(n metricName) bool { return n.kindUnderHeading(text) != 0 })
 }
 
-// behindIndex returns a text without the index that R prints before a value: [1] 0.9.
-func behindIndex(text string) string {
-	if _, is := roundOf(text); is {
+// trimRIndex returns a text without the index that R prints before a value: [1] 0.9.
+func trimRIndex(text string) string {
+	if _, is := bracketedRound(text); is {
 		_, text, _ = strings.Cut(text, "]")
 	}
 	return strings.TrimLeft(text, " ")
 }
 
-// below notes whose value it is, if the title of the block names a fold or a class.
-func (p *page) below(v *Value) {
+// labelByBlock notes whose value it is, if the title of the block names a fold or a class.
+func (p *scanState) labelByBlock(v *Value) {
 	if hasDigit(p.Block) && v.Kind != Single {
 		v.Kind, v.Label = min(v.Kind, Single), p.Block
 	}
 }
 
-func onlyFillers(text string) bool {
-	return !slices.ContainsFunc(strings.Fields(strings.ToLower(text)), func(word string) bool { return !fillers[word] })
+func hasOnlyFillers(text string) bool {
+	return !slices.ContainsFunc(strings.Fields(strings.ToLower(text)), func(word string) bool { return !fillerWords[word] })
 }
 
 func hasDigit(s string) bool { return strings.ContainsAny(s, "0123456789") }

@@ -7,15 +7,15 @@ import (
 	"swath/trainer/protocol"
 )
 
-// reach records the epoch behind its label, and reports whether there is one. Unlike a step, it may have a fraction, or be
+// recordEpoch records the epoch behind its label, and reports whether there is one. Unlike a step, it may have a fraction, or be
 // quoted as in 'epoch': '0.5'.
-func (p *page) reach(rest string) bool {
+func (p *scanState) recordEpoch(rest string) bool {
 	for _, quote := range []string{`'`, `"`} {
 		if quoted, is := strings.CutPrefix(rest, quote+": "+quote); is {
 			rest, _, _ = strings.Cut(quoted, quote)
 		}
 	}
-	if epoch, how := numberAfter(rest); how > nothing && epoch >= 0 && epoch < math.MaxInt64 {
+	if epoch, how := numberAfter(rest); how > noStep && epoch >= 0 && epoch < math.MaxInt64 {
 		p.Reached = epoch + 1
 		return true
 	}
@@ -24,12 +24,12 @@ func (p *page) reach(rest string) bool {
 
 // Place returns how far the training had come when it printed one of the points that Next returned last.
 func (r *Reader) Place(p protocol.Point) protocol.Place {
-	for _, late := range r.choice.late {
+	for _, late := range r.choice.latePoints {
 		if late.Point == p {
 			return late.place
 		}
 	}
-	return r.choice.sources[p.Metric].place(r.last.Reached)
+	return r.choice.sources[p.Metric].trainingPlace(r.last.Reached)
 }
 
 // latePoint is a point that has waited, and where the training was when it was printed.
@@ -38,8 +38,8 @@ type latePoint struct {
 	place protocol.Place
 }
 
-// place returns the place of the last point of a source, which may be nil. reached is as in [page].
-func (s *Source) place(reached float64) protocol.Place {
+// trainingPlace returns the place of the last point of a source, which may be nil. reached is as in [scanState].
+func (s *Source) trainingPlace(reached float64) protocol.Place {
 	place := protocol.Place{Epoch: reached - 1, Step: -1}
 	if s != nil && (s.Stepped || s.Step != 0) {
 		place.Step = float64(s.Step)

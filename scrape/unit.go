@@ -14,12 +14,12 @@ import (
 // Programs that measure choose the unit of each number automatically: 353 nsec, and then 1.2 usec. So the values of a
 // series have the unit of its first value, if their units differ only by a prefix.
 
-// prefixes has the factors of units' prefixes, in billionths.
-var prefixes = map[rune]float64{'n': 1, 'u': 1e3, 'µ': 1e3, 'μ': 1e3, 'm': 1e6, 'k': 1e12, 'K': 1e12, 'M': 1e15, 'G': 1e18, 'T': 1e21}
+// unitPrefixes has the factors of units' prefixes, in billionths.
+var unitPrefixes = map[rune]float64{'n': 1, 'u': 1e3, 'µ': 1e3, 'μ': 1e3, 'm': 1e6, 'k': 1e12, 'K': 1e12, 'M': 1e15, 'G': 1e18, 'T': 1e21}
 
-// measured returns the number that a text begins with, and the unit behind it, such as ms in 12ms, 12 ms and 12 [ms]. The
+// readUnit returns the number that a text begins with, and the unit behind it, such as ms in 12ms, 12 ms and 12 [ms]. The
 // unit may be another word. Times such as 353 nsec per loop are returned in seconds.
-func measured(number float64, text string, end int) (float64, string) {
+func readUnit(number float64, text string, end int) (float64, string) {
 	if end > 0 && text[end-1] == 's' { // 0m1.250s
 		return number, "s"
 	}
@@ -31,7 +31,7 @@ func measured(number float64, text string, end int) (float64, string) {
 	}
 	unit := word[:end]
 	if end == 1 && len(word) == len(rest) && strings.IndexByte("kKMGT", unit[0]) >= 0 { // 10.5k
-		return number * prefixes[rune(unit[0])] / 1e9, ""
+		return number * unitPrefixes[rune(unit[0])] / 1e9, ""
 	}
 	return number, unit
 }
@@ -39,17 +39,17 @@ func measured(number float64, text string, end int) (float64, string) {
 // NoUnit stands for no unit where an empty text has another meaning.
 const NoUnit = "1"
 
-// measures matches units without their prefix. The word behind a number may be any other one.
-var measures = regexp.MustCompile(`^(?:s|sec|[Bb]|bits?|[Bb]ytes?|[bB]ps|[Hh]z|(?i:flops?)|[JW]|\w*/\w+)$`)
+// baseUnit matches units without their prefix. The word behind a number may be any other one.
+var baseUnit = regexp.MustCompile(`^(?:s|sec|[Bb]|bits?|[Bb]ytes?|[bB]ps|[Hh]z|(?i:flops?)|[JW]|\w*/\w+)$`)
 
 // Measure returns the unit of the values if it is one that programs print with several prefixes, or %. It is [NoUnit] otherwise, and
 // empty if there are no values.
 func (s Source) Measure() string {
-	_, of := factor(s.Unit)
+	_, of := splitUnitPrefix(s.Unit)
 	switch {
 	case s.Values == 0:
 		return ""
-	case s.Unit == "%" || measures.MatchString(of):
+	case s.Unit == "%" || baseUnit.MatchString(of):
 		return s.Unit
 	}
 	return NoUnit
@@ -59,7 +59,7 @@ func (s Source) Measure() string {
 // prefix. It is empty if the values are not from the source, or if they are the same in every unit.
 func (s Source) RecordedUnit(printed, recorded []float64) string {
 	unit := s.Measure()
-	_, of := factor(unit)
+	_, of := splitUnitPrefix(unit)
 	candidates := []string{unit, cmp.Or(of, NoUnit), "%", "min", "h"}
 	if of != "" {
 		for prefix := range strings.FieldsSeq("n u m k M G T Ki Mi Gi Ti") {
@@ -72,7 +72,7 @@ func (s Source) RecordedUnit(printed, recorded []float64) string {
 		}
 		for _, value := range slices.Backward(recorded) {
 			for _, candidate := range candidates {
-				if math.Abs(value/inUnit(number, unit, candidate)-1) < 1e-12 {
+				if math.Abs(value/convertUnit(number, unit, candidate)-1) < 1e-12 {
 					return candidate
 				}
 			}
@@ -82,15 +82,15 @@ func (s Source) RecordedUnit(printed, recorded []float64) string {
 	return ""
 }
 
-// inUnit converts a number from one unit to another. It returns the same number if the units differ by more than a
+// convertUnit converts a number from one unit to another. It returns the same number if the units differ by more than a
 // prefix.
-func inUnit(number float64, from, to string) float64 {
+func convertUnit(number float64, from, to string) float64 {
 	if from == to {
 		return number
 	}
-	a, of := factor(from)
-	b, also := factor(to)
-	if of != also || a == b { // multiplying by 1 could change the last digit
+	a, fromBase := splitUnitPrefix(from)
+	b, toBase := splitUnitPrefix(to)
+	if fromBase != toBase || a == b { // multiplying by 1 could change the last digit
 		return number
 	}
 	return number * a / b
@@ -101,11 +101,11 @@ func inUnit(number float64, from, to string) float64 {
 func Amount(text string) (number float64, end int) {
 	mark := decimalMark('.')
 	number, end, r := readNumber(text, &mark)
-	if r != whole { // a version or a date
+	if r != validNumber { // a version or a date
 		number, end = protocol.ScanNumber(text)
 	}
-	number, unit := measured(number, text, end)
-	if scale, of := factor(unit); len(of) < len(unit) && (of == "" || measures.MatchString(of)) && unit != "%" {
+	number, unit := readUnit(number, text, end)
+	if scale, of := splitUnitPrefix(unit); len(of) < len(unit) && (of == "" || baseUnit.MatchString(of)) && unit != "%" {
 		number *= scale / 1e9
 		if of == "" {
 			end += len(text[end:]) - len(strings.TrimLeft(text[end:], " [")) + len(unit)
@@ -129,11 +129,11 @@ func HasValue(line string, value float64, unit string) bool {
 		}
 		for _, mark := range []decimalMark{'.', ','} {
 			number, end, r := readValue(text, &mark)
-			if r != whole {
+			if r != validNumber {
 				continue
 			}
-			scaled, printedUnit := measured(number, text, end)
-			if equals(number) || equals(scaled) || equals(inUnit(scaled, printedUnit, cmp.Or(unit, printedUnit))) {
+			scaled, printedUnit := readUnit(number, text, end)
+			if equals(number) || equals(scaled) || equals(convertUnit(scaled, printedUnit, cmp.Or(unit, printedUnit))) {
 				return true
 			}
 		}
@@ -141,22 +141,22 @@ func HasValue(line string, value float64, unit string) bool {
 	return false
 }
 
-// isTime reports whether a word is a unit of time.
-func isTime(word string) bool {
-	_, of := factor(word)
+// isTimeUnit reports whether a word is a unit of time.
+func isTimeUnit(word string) bool {
+	_, of := splitUnitPrefix(word)
 	return of == "s" || of == "sec"
 }
 
-// timeIn returns the unit of time in brackets that a heading ends with, as in Name (time in us).
-func timeIn(heading string) string {
-	if unit := heading[strings.LastIndexAny(heading, " (")+1:]; strings.HasSuffix(unit, ")") && isTime(unit[:len(unit)-1]) {
+// timeUnitIn returns the unit of time in brackets that a heading ends with, as in Name (time in us).
+func timeUnitIn(heading string) string {
+	if unit := heading[strings.LastIndexAny(heading, " (")+1:]; strings.HasSuffix(unit, ")") && isTimeUnit(unit[:len(unit)-1]) {
 		return unit[:len(unit)-1]
 	}
 	return ""
 }
 
-// factor splits a unit into its prefix, as a factor in billionths, and the unit without it.
-func factor(unit string) (billionths float64, of string) {
+// splitUnitPrefix splits a unit into its prefix, as a factor in billionths, and the unit without it.
+func splitUnitPrefix(unit string) (billionths float64, base string) {
 	const one = 1e9
 	switch unit {
 	case NoUnit:
@@ -169,15 +169,15 @@ func factor(unit string) (billionths float64, of string) {
 		return one * 3600, "s"
 	}
 	first, size := utf8.DecodeRuneInString(unit)
-	billionths, of = prefixes[first], unit[size:]
-	if billionths == 0 || (billionths < one && of == "") {
+	billionths, base = unitPrefixes[first], unit[size:]
+	if billionths == 0 || (billionths < one && base == "") {
 		return one, unit
 	}
-	if binary, is := strings.CutPrefix(of, "i"); is { // KiB
-		of = binary
+	if binary, is := strings.CutPrefix(base, "i"); is { // KiB
+		base = binary
 		for thousands := billionths; thousands > one; thousands /= 1000 {
 			billionths *= 1.024
 		}
 	}
-	return billionths, of
+	return billionths, base
 }

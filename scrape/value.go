@@ -18,23 +18,23 @@ type Value struct {
 	// Partial says that the number stood on a progress bar that was not full.
 	Partial bool
 
-	loose bool // the label may be anything that the program says before the value
-	last  bool // an earlier value of the same kind does not count
-	mean  bool // the mean of all values of the same kind counts
-	named bool // the word before the metric's name says the kind: Val Loss for loss
+	hasLooseLabel bool // the label may be anything that the program says before the value
+	keepsLast     bool // an earlier value of the same kind does not count
+	isAveraged    bool // the mean of all values of the same kind counts
+	hasKindWord   bool // the word before the metric's name says the kind: Val Loss for loss
 
-	matched  bool // a pattern of the user found it
-	renamed  bool // it is a copy under the name of its split: see [Scanner.withTestNames]
-	onBar    bool // it stands on a progress bar that is redrawn
-	guess    bool // it is probably of something else: it stops no trial, and any better value replaces it
-	restarts bool // it is the first of a whole curve that is printed at once
-	reorders bool // it is the first of a list of steps, which replaces the series if that already has the step
-	mayWait  bool // it may be a final value: see final.go
+	isFromPattern bool // a pattern of the user found it
+	isRenamed     bool // it is a copy under the name of its split: see [Scanner.withTestNames]
+	onBar         bool // it stands on a progress bar that is redrawn
+	isGuess       bool // it is probably of something else: it stops no trial, and any better value replaces it
+	restarts      bool // it is the first of a whole curve that is printed at once
+	reorders      bool // it is the first of a list of steps, which replaces the series if that already has the step
+	mayBeDeferred bool // it may be a final value: see final.go
 
 	stage  stage
-	path   []string   // in a table or a document: see path.go
-	rivals [][]string // the paths of other values there that the metric's name matches equally well
-	entry  *entry     // in a record with tags and without a step: see record.go
+	path   []string        // in a table or a document: see path.go
+	rivals [][]string      // the paths of other values there that the metric's name matches equally well
+	entry  *recordIdentity // in a record with tags and without a step: see record.go
 }
 
 // isPair reports whether the value was printed as name=value on standard output. Words before it keep no such value out of the series.

@@ -78,7 +78,7 @@ func travel(t *testing.T, m *Manifest, from, to string) (taken int) {
 	return len(got)
 }
 
-func TestAFolderTravelsWhole(t *testing.T) {
+func TestADirectoryTravelsWhole(t *testing.T) {
 	outside := lay(t, map[string]string{"a/b": "from outside", "one": "a file"})
 	names := map[string]string{
 		"plain.txt": "x", "sub/deeper/file": "text", "empty": "", "none/": "", "new\nline \"quoted\"": "y",
@@ -155,7 +155,7 @@ func TestACopyIsCompletedAndRepaired(t *testing.T) {
 	if n := travel(t, m, from, to); n != 1 {
 		t.Errorf("after the cut %d pieces travelled again, instead of the missing one", n)
 	}
-	if err := allow(to); err != nil {
+	if err := makeTreeWritable(to); err != nil {
 		t.Fatal(err)
 	}
 	damage := func(err error) {
@@ -260,7 +260,7 @@ func TestAChangeCostsItsPiece(t *testing.T) {
 	changed("a file was edited and got its old time", 1)
 }
 
-func TestOddFolders(t *testing.T) {
+func TestOddDirectories(t *testing.T) {
 	if m := describe(t, lay(t, map[string]string{"only/": ""})); len(m.Pieces) != 0 || len(m.Entries) != 1 {
 		t.Errorf("a folder without files has %+v", m)
 	}
@@ -311,7 +311,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-func TestAFolderThatChangesIsAnError(t *testing.T) {
+func TestADirectoryThatChangesIsAnError(t *testing.T) {
 	dir := lay(t, map[string]string{"a": "1", "b": "2"})
 	f, err := Scan(dir)
 	if err != nil {

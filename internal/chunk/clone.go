@@ -16,7 +16,7 @@ func (m *Manifest) Clone(ctx context.Context, original, dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	if err := m.tidy(dir); err != nil {
+	if err := m.removeConflicts(dir); err != nil {
 		return err
 	}
 	for _, e := range m.Entries {

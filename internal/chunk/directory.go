@@ -49,9 +49,9 @@ func Scan(name string) (*Folder, error) {
 	f := &Folder{Root: root}
 	if !st.IsDir() {
 		f.Root, f.File = filepath.Dir(root), filepath.Base(root)
-		return f, f.add(root, f.File, st, nil)
+		return f, f.addEntry(root, f.File, st, nil)
 	}
-	return f, f.list(root, "", []fs.FileInfo{st})
+	return f, f.addChildren(root, "", []fs.FileInfo{st})
 }
 
 // On returns what the manifest describes, as it is in the directory root now. Other files there do not count. An error means that
@@ -60,11 +60,11 @@ func (m *Manifest) On(root string) (*Folder, error) {
 	f := &Folder{Root: root, Entries: slices.Clone(m.Entries)}
 	for i := range f.Entries {
 		e := &f.Entries[i]
-		look := os.Lstat
+		stat := os.Lstat
 		if e.Mode&fs.ModeSymlink == 0 {
-			look = os.Stat // the original may have a link that leads out
+			stat = os.Stat // the original may have a link that leads out
 		}
-		info, err := look(filepath.Join(root, filepath.FromSlash(e.Path)))
+		info, err := stat(filepath.Join(root, filepath.FromSlash(e.Path)))
 		if err != nil {
 			return nil, err
 		}
@@ -77,9 +77,9 @@ func (m *Manifest) On(root string) (*Folder, error) {
 	return f, nil
 }
 
-// list adds what is in the directory dir, whose path in the data is name. above are the directories that it is in, as far as links
+// addChildren adds what is in the directory dir, whose path in the data is name. above are the directories that it is in, as far as links
 // can lead back to them.
-func (f *Folder) list(dir, name string, above []fs.FileInfo) error {
+func (f *Folder) addChildren(dir, name string, above []fs.FileInfo) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
@@ -90,7 +90,7 @@ func (f *Folder) list(dir, name string, above []fs.FileInfo) error {
 			continue // removed just now
 		}
 		if err == nil {
-			err = f.add(filepath.Join(dir, d.Name()), path.Join(name, d.Name()), info, above)
+			err = f.addEntry(filepath.Join(dir, d.Name()), path.Join(name, d.Name()), info, above)
 		}
 		if err != nil {
 			return err
@@ -99,7 +99,7 @@ func (f *Folder) list(dir, name string, above []fs.FileInfo) error {
 	return nil
 }
 
-func (f *Folder) add(file, name string, info fs.FileInfo, above []fs.FileInfo) error {
+func (f *Folder) addEntry(file, name string, info fs.FileInfo, above []fs.FileInfo) error {
 	e := Entry{Path: name}
 	switch mode := info.Mode(); {
 	case mode.IsRegular():
@@ -110,19 +110,19 @@ func (f *Folder) add(file, name string, info fs.FileInfo, above []fs.FileInfo) e
 	case mode.IsDir():
 		e.Mode = fs.ModeDir
 	case mode&fs.ModeSymlink != 0:
-		return f.follow(file, e, above)
+		return f.addSymlink(file, e, above)
 	default:
 		return fmt.Errorf("%s is neither a file nor a directory; hint: remove it, or move it out of the data", file)
 	}
 	f.Entries, f.infos = append(f.Entries, e), append(f.infos, info)
 	if e.Mode.IsDir() {
-		return f.list(file, name, above)
+		return f.addChildren(file, name, above)
 	}
 	return nil
 }
 
-// follow adds a link, or what it leads to.
-func (f *Folder) follow(file string, e Entry, above []fs.FileInfo) error {
+// addSymlink adds a link, or what it leads to.
+func (f *Folder) addSymlink(file string, e Entry, above []fs.FileInfo) error {
 	to, err := filepath.EvalSymlinks(file)
 	missing := errors.Is(err, fs.ErrNotExist)
 	if missing {
@@ -152,7 +152,7 @@ func (f *Folder) follow(file string, e Entry, above []fs.FileInfo) error {
 			return fmt.Errorf("the link %s points to a directory that contains it; hint: remove it", file)
 		}
 	}
-	return f.add(to, e.Path, info, append(slices.Clip(above), info))
+	return f.addEntry(to, e.Path, info, append(slices.Clip(above), info))
 }
 
 // Size is how many bytes the files have together.
@@ -195,28 +195,28 @@ func (f *Folder) Keeps(earlier *Folder) bool {
 
 // Describe reads the directory and returns its manifest. known is a file that keeps the digests: the pieces whose files have not
 // changed since the last call are not read again. moved is called with the bytes that were read, or need not be.
-func (f *Folder) Describe(ctx context.Context, known string, moved func(bytes int64)) (*Manifest, error) {
-	m := &Manifest{Entries: f.Entries, Pieces: cut(f.Entries, meanPiece)}
+func (f *Folder) Describe(ctx context.Context, cacheFile string, onProgress func(bytes int64)) (*Manifest, error) {
+	m := &Manifest{Entries: f.Entries, Pieces: cutPieces(f.Entries, meanPiece)}
 	if f.Parts != nil {
-		m.Pieces = cut(f.Parts, meanOfParts)
+		m.Pieces = cutPieces(f.Parts, meanArchivePiece)
 	}
-	if err := m.arrange(); err != nil {
+	if err := m.computeOffsets(); err != nil {
 		return nil, err
 	}
 	before, now := map[string]string{}, map[string]string{}
-	_ = fileio.ReadJSON(known, &before) // without it everything is read
+	_ = fileio.ReadJSON(cacheFile, &before) // without it everything is read
 	var mu sync.Mutex
 	err := Each(ctx, len(m.Pieces), func(i int, buf []byte) error {
 		p := &m.Pieces[i]
 		spans := m.spans(i)
-		key, settled := f.key(m, i, time.Now())
+		key, settled := f.pieceCacheKey(m, i, time.Now())
 		p.Digest = before[key]
 		if p.Digest == "" {
 			data, err := readSpans(f.Root, spans, buf)
 			if err != nil {
 				return err
 			}
-			if err := f.unchanged(m, i); err != nil {
+			if err := f.checkUnchanged(m, i); err != nil {
 				return err
 			}
 			p.Digest = Digest(data)
@@ -226,15 +226,15 @@ func (f *Folder) Describe(ctx context.Context, known string, moved func(bytes in
 			now[key] = p.Digest
 			mu.Unlock()
 		}
-		moved(p.Size)
+		onProgress(p.Size)
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	if len(now) > 0 {
-		_ = os.MkdirAll(filepath.Dir(known), 0o755)
-		_ = fileio.ReplaceJSON(known, now) // without it the next call reads everything
+		_ = os.MkdirAll(filepath.Dir(cacheFile), 0o755)
+		_ = fileio.ReplaceJSON(cacheFile, now) // without it the next call reads everything
 	}
 	return m, nil
 }
@@ -247,39 +247,39 @@ func Known(dir, root string) string {
 	return filepath.Join(dir, strings.Replace(KnownFiles, "*", Digest([]byte(root))[:16], 1))
 }
 
-// tick is longer than the resolution of times on any file system. A file that changed within it may change again and keep its
+// timestampResolution is longer than the resolution of times on any file system. A file that changed within it may change again and keep its
 // time.
-const tick = 2 * time.Second
+const timestampResolution = 2 * time.Second
 
-// key identifies the content of a piece by what the system says of its files. settled is false if they changed so recently
+// pieceCacheKey identifies the content of a piece by what the system says of its files. settled is false if they changed so recently
 // that a further change might not show.
-func (f *Folder) key(m *Manifest, piece int, now time.Time) (key string, settled bool) {
+func (f *Folder) pieceCacheKey(m *Manifest, piece int, now time.Time) (key string, settled bool) {
 	h, settled := sha256.New(), true
 	for _, s := range m.spans(piece) {
 		info := f.infos[s.index]
-		id := identify(info)
+		id := fileIdentity(info)
 		latest := info.ModTime()
-		if id.changed.After(latest) {
-			latest = id.changed
+		if id.changeTime.After(latest) {
+			latest = id.changeTime
 		}
-		settled = settled && now.Sub(latest) > tick
-		fmt.Fprintf(h, "%q %d %d %d %d %d %d\n", s.Path, s.from, s.size, s.Size, info.ModTime().UnixNano(), id.changed.UnixNano(), id.number)
+		settled = settled && now.Sub(latest) > timestampResolution
+		fmt.Fprintf(h, "%q %d %d %d %d %d %d\n", s.Path, s.from, s.size, s.Size, info.ModTime().UnixNano(), id.changeTime.UnixNano(), id.inode)
 	}
 	return hex.EncodeToString(h.Sum(nil)), settled
 }
 
 // identity is what the system says of a file beside its size and time. It shows changes that keep both.
 type identity struct {
-	number  uint64
-	changed time.Time
+	inode      uint64
+	changeTime time.Time
 }
 
-// unchanged returns an error if a file of the piece is not as it was listed.
-func (f *Folder) unchanged(m *Manifest, piece int) error {
+// checkUnchanged returns an error if a file of the piece is not as it was listed.
+func (f *Folder) checkUnchanged(m *Manifest, piece int) error {
 	for _, s := range m.spans(piece) {
-		file, was := filepath.Join(f.Root, filepath.FromSlash(s.Path)), f.infos[s.index]
+		file, listed := filepath.Join(f.Root, filepath.FromSlash(s.Path)), f.infos[s.index]
 		now, err := os.Stat(file)
-		if err != nil || now.Size() != was.Size() || !now.ModTime().Equal(was.ModTime()) || identify(now) != identify(was) {
+		if err != nil || now.Size() != listed.Size() || !now.ModTime().Equal(listed.ModTime()) || fileIdentity(now) != fileIdentity(listed) {
 			return fmt.Errorf("%s: %w; hint: try again when nothing is writing to the data", file, ErrChanged)
 		}
 	}

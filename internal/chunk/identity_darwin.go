@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func identify(info fs.FileInfo) identity {
+func fileIdentity(info fs.FileInfo) identity {
 	st, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
 		return identity{}

@@ -4,5 +4,5 @@ package chunk
 
 import "io/fs"
 
-// identify knows nothing more here than size and time.
-func identify(fs.FileInfo) identity { return identity{} }
+// fileIdentity knows nothing more here than size and time.
+func fileIdentity(fs.FileInfo) identity { return identity{} }

@@ -38,8 +38,8 @@ const (
 	MaxPiece = 16 << 20
 	// meanPiece is how many bytes the pieces of small files have on average. A file of this size has pieces of its own.
 	meanPiece = 4 << 20
-	// meanOfParts is the same for the parts of an archive. Programs are edited more often than data.
-	meanOfParts = 128 << 10
+	// meanArchivePiece is the same for the parts of an archive. Programs are edited more often than data.
+	meanArchivePiece = 128 << 10
 )
 
 // Manifest describes a data directory.
@@ -47,9 +47,9 @@ type Manifest struct {
 	Entries []Entry // a directory comes before what is in it
 	Pieces  []Piece
 
-	files  []int   // the indices of the files that have content
-	starts []int64 // where each of files begins in the content
-	cuts   []int64 // where each piece begins in the content
+	files        []int   // the indices of the files that have content
+	fileOffsets  []int64 // where each of files begins in the content
+	pieceOffsets []int64 // where each piece begins in the content
 }
 
 // Size is how many bytes all files have together.
@@ -70,8 +70,8 @@ func (m *Manifest) Files() (n int64) {
 	return n
 }
 
-// cut divides the content of the entries into pieces, whose digests are not known yet.
-func cut(entries []Entry, mean int64) (list []Piece) {
+// cutPieces divides the content of the entries into pieces, whose digests are not known yet.
+func cutPieces(entries []Entry, mean int64) (list []Piece) {
 	size := int64(0)
 	end := func() {
 		if size > 0 {
@@ -89,7 +89,7 @@ func cut(entries []Entry, mean int64) (list []Piece) {
 		for size += e.Size; size > MaxPiece; size -= MaxPiece {
 			list = append(list, Piece{Size: MaxPiece})
 		}
-		if e.Size >= mean || ends(e, mean) {
+		if e.Size >= mean || endsPiece(e, mean) {
 			end()
 		}
 	}
@@ -97,29 +97,29 @@ func cut(entries []Entry, mean int64) (list []Piece) {
 	return list
 }
 
-// ends decides pseudorandomly whether a piece ends after a small file. The name decides, so that the same file ends a piece whatever else
+// endsPiece decides pseudorandomly whether a piece ends after a small file. The name decides, so that the same file ends a piece whatever else
 // changes in the directory. Larger files are more likely to end one.
-func ends(e Entry, mean int64) bool {
+func endsPiece(e Entry, mean int64) bool {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(e.Path)) // never fails
 	const odd = 0x9e3779b97f4a7c15 // spreads the low bits, in which similar names differ
 	return int64(h.Sum64()*odd>>40) < e.Size<<24/mean
 }
 
-// arrange computes where files and pieces begin. It returns an error if they do not fit together.
-func (m *Manifest) arrange() error {
+// computeOffsets computes where files and pieces begin. It returns an error if they do not fit together.
+func (m *Manifest) computeOffsets() error {
 	at, end := int64(0), int64(0)
 	m.files = nil
-	m.starts = nil
-	m.cuts = nil
+	m.fileOffsets = nil
+	m.pieceOffsets = nil
 	for i, e := range m.Entries {
 		if e.Size > 0 {
-			m.files, m.starts = append(m.files, i), append(m.starts, at)
+			m.files, m.fileOffsets = append(m.files, i), append(m.fileOffsets, at)
 			at += min(e.Size, math.MaxInt64-at)
 		}
 	}
 	for _, p := range m.Pieces {
-		m.cuts = append(m.cuts, end)
+		m.pieceOffsets = append(m.pieceOffsets, end)
 		end += p.Size
 	}
 	if at != end {
@@ -137,15 +137,15 @@ type span struct {
 
 // spans returns what of which files a piece consists of.
 func (m *Manifest) spans(piece int) (list []span) {
-	at := m.cuts[piece]
+	at := m.pieceOffsets[piece]
 	end := at + m.Pieces[piece].Size
-	i, found := slices.BinarySearch(m.starts, at)
+	i, found := slices.BinarySearch(m.fileOffsets, at)
 	if !found {
 		i--
 	}
 	for ; at < end; i++ {
 		e := m.Entries[m.files[i]]
-		from := at - m.starts[i]
+		from := at - m.fileOffsets[i]
 		n := min(e.Size-from, end-at)
 		list = append(list, span{e, m.files[i], from, n})
 		at += n
@@ -203,7 +203,7 @@ func Parse(text []byte) (*Manifest, error) {
 			return nil, fmt.Errorf("damaged directory manifest: %.200q: %w", line, err)
 		}
 	}
-	if err := m.arrange(); err != nil {
+	if err := m.computeOffsets(); err != nil {
 		return nil, fmt.Errorf("damaged directory manifest: %w", err)
 	}
 	return m, nil
@@ -228,7 +228,7 @@ func (m *Manifest) parseLine(line string) error {
 	if err == nil {
 		e.Path, err = strconv.Unquote(quoted)
 	}
-	if err != nil || !inside(e.Path) {
+	if err != nil || !isLocalPath(e.Path) {
 		return errors.New("expected a path inside the directory")
 	}
 	switch kind {
@@ -239,7 +239,7 @@ func (m *Manifest) parseLine(line string) error {
 		e.Mode = fs.ModeDir
 	case "link":
 		e.Mode = fs.ModeSymlink
-		if e.To, err = strconv.Unquote(strings.TrimPrefix(name[len(quoted):], " ")); err != nil || !inside(path.Join(path.Dir(e.Path), e.To)) || path.IsAbs(e.To) {
+		if e.To, err = strconv.Unquote(strings.TrimPrefix(name[len(quoted):], " ")); err != nil || !isLocalPath(path.Join(path.Dir(e.Path), e.To)) || path.IsAbs(e.To) {
 			return errors.New("expected a link that stays inside the directory")
 		}
 	default:
@@ -252,7 +252,7 @@ func (m *Manifest) parseLine(line string) error {
 	return nil
 }
 
-// inside reports whether a path with slashes is in the directory that it is relative to, or that directory itself.
-func inside(p string) bool {
+// isLocalPath reports whether a path with slashes is in the directory that it is relative to, or that directory itself.
+func isLocalPath(p string) bool {
 	return p != "" && !strings.ContainsRune(p, 0) && path.Clean(p) != ".." && !strings.HasPrefix(path.Clean(p), "../") && !path.IsAbs(p)
 }

@@ -25,7 +25,7 @@ func (m *Manifest) Write(ctx context.Context, dir string, get func(context.Conte
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	if err := m.tidy(dir); err != nil {
+	if err := m.removeConflicts(dir); err != nil {
 		return err
 	}
 	root, err := os.OpenRoot(dir)
@@ -38,7 +38,7 @@ func (m *Manifest) Write(ctx context.Context, dir string, get func(context.Conte
 		case e.Mode.IsDir():
 			err = root.Mkdir(filepath.FromSlash(e.Path), 0o755)
 		case e.isFile() && (e.Size == 0 || e.Size >= meanPiece):
-			err = layOut(root, e)
+			err = createSparseFile(root, e)
 		}
 		if err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
@@ -66,12 +66,12 @@ func (m *Manifest) Write(ctx context.Context, dir string, get func(context.Conte
 	if err != nil {
 		return err
 	}
-	return m.seal(root, dir)
+	return m.linkAndMakeReadOnly(root, dir)
 }
 
-// layOut makes a file of the right length without content. It takes no space on most file systems, and needs none later for
+// createSparseFile makes a file of the right length without content. It takes no space on most file systems, and needs none later for
 // parts that hold zeros.
-func layOut(root *os.Root, e Entry) error {
+func createSparseFile(root *os.Root, e Entry) error {
 	f, err := openFile(root, e)
 	if err != nil {
 		return err
@@ -104,8 +104,8 @@ func (m *Manifest) writeSpans(root *os.Root, piece int, data []byte) error {
 	return nil
 }
 
-// seal makes the links, and takes away the permission to write.
-func (m *Manifest) seal(root *os.Root, dir string) error {
+// linkAndMakeReadOnly makes the links, and takes away the permission to write.
+func (m *Manifest) linkAndMakeReadOnly(root *os.Root, dir string) error {
 	for _, e := range slices.Backward(m.Entries) { // a directory after what is in it
 		name := filepath.FromSlash(e.Path)
 		var err error
@@ -126,8 +126,8 @@ func (m *Manifest) seal(root *os.Root, dir string) error {
 	return os.Chmod(dir, 0o555)
 }
 
-// tidy removes what is in the way of an entry, such as a file that somebody made longer, and lets the directories be written.
-func (m *Manifest) tidy(dir string) error {
+// removeConflicts removes what is in the way of an entry, such as a file that somebody made longer, and lets the directories be written.
+func (m *Manifest) removeConflicts(dir string) error {
 	if err := os.Chmod(dir, 0o755); err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func (m *Manifest) tidy(dir string) error {
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 			continue
 		}
-		if err == nil && e.fits(file, info) {
+		if err == nil && e.matchesFile(file, info) {
 			if e.Mode.IsDir() {
 				err = os.Chmod(file, 0o755)
 			}
@@ -151,8 +151,8 @@ func (m *Manifest) tidy(dir string) error {
 	return nil
 }
 
-// fits reports whether a file can be, or become, what the entry says.
-func (e Entry) fits(file string, info fs.FileInfo) bool {
+// matchesFile reports whether a file can be, or become, what the entry says.
+func (e Entry) matchesFile(file string, info fs.FileInfo) bool {
 	if e.Mode&fs.ModeSymlink != 0 {
 		to, err := os.Readlink(file)
 		return err == nil && filepath.ToSlash(to) == e.To
@@ -160,8 +160,8 @@ func (e Entry) fits(file string, info fs.FileInfo) bool {
 	return e.Mode.Type() == info.Mode().Type() && (e.Mode.IsDir() || info.Size() <= e.Size)
 }
 
-// allow lets everything in a directory be written and removed again.
-func allow(dir string) error {
+// makeTreeWritable lets everything in a directory be written and removed again.
+func makeTreeWritable(dir string) error {
 	return filepath.WalkDir(dir, func(file string, d fs.DirEntry, err error) error {
 		if d == nil || !d.IsDir() {
 			return err
@@ -172,7 +172,7 @@ func allow(dir string) error {
 
 // Remove removes a directory that [Manifest.Write] made.
 func Remove(dir string) error {
-	if err := allow(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := makeTreeWritable(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return fileio.RemoveTree(dir)

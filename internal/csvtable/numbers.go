@@ -24,8 +24,8 @@ var (
 	withoutSpaces = strings.NewReplacer("\u00a0", "", "\u202f", "", "’", "", "'", "")
 )
 
-// evidence is what the cells of a column show about its notation.
-type evidence struct {
+// notationEvidence is what the cells of a column show about its notation.
+type notationEvidence struct {
 	points   bool // a number has a decimal point
 	commas   bool // a cell could have a decimal comma, and cannot have a thousands separator
 	numeric  bool // the commas are part of numbers
@@ -57,8 +57,8 @@ func toASCII(r rune) rune {
 	return r
 }
 
-// examine collects the evidence of a column. It also rewrites the notations that have only one meaning.
-func (t *Table) examine(column int) (e evidence) {
+// examineNotation collects the evidence of a column. It also rewrites the notations that have only one meaning.
+func (t *Table) examineNotation(column int) (e notationEvidence) {
 	for _, row := range t.Rows {
 		if narrow := strings.Map(toASCII, row[column]); narrow != row[column] && (isNumber(narrow) || decimalComma().MatchString(narrow)) {
 			row[column] = narrow
@@ -88,10 +88,10 @@ func (t *Table) examine(column int) (e evidence) {
 
 // normalizeNumbers rewrites numbers with a decimal point and without thousands separators.
 func (t *Table) normalizeNumbers(delimiter rune, numeric func(name string) bool) error {
-	columns := make([]evidence, len(t.Names))
+	columns := make([]notationEvidence, len(t.Names))
 	points, commas := false, false // the table's notation
 	for i, name := range t.Names {
-		e := t.examine(i)
+		e := t.examineNotation(i)
 		// Spreadsheets separate by semicolons only where the comma is the decimal mark.
 		mustBeNumeric := delimiter == ';' || (numeric != nil && numeric(name))
 		looksNumeric := !e.lists && (e.numeric || e.points)
@@ -114,7 +114,7 @@ func (t *Table) normalizeNumbers(delimiter rune, numeric func(name string) bool)
 }
 
 // normalizeColumn rewrites one column. points and commas say which decimal marks the table certainly has.
-func (t *Table) normalizeColumn(column int, e evidence, points, commas bool) error {
+func (t *Table) normalizeColumn(column int, e notationEvidence, points, commas bool) error {
 	warned := false
 	for i, row := range t.Rows {
 		if text, escaped := strings.CutPrefix(row[column], "'"); escaped && (decimalComma().MatchString(text) || commaGroups().MatchString(text)) {

@@ -30,8 +30,8 @@ var summaryLabels = map[string]statistic{
 	"standard deviation": other, "variance": other, "count": other, "overall": other, "summary": other,
 }
 
-// labelOf returns the column of a row's first string if that is a summary label, and -1 otherwise.
-func labelOf(row []string) (column int, s statistic) {
+// findSummaryLabel returns the column of a row's first string if that is a summary label, and -1 otherwise.
+func findSummaryLabel(row []string) (column int, s statistic) {
 	column = slices.IndexFunc(row, func(cell string) bool { return cell != "" && !isNumber(cell) })
 	if column < 0 {
 		return -1, 0
@@ -48,20 +48,20 @@ func labelOf(row []string) (column int, s statistic) {
 	return column, s
 }
 
-// profile describes a column in the rows that are certainly data.
-type profile struct {
+// columnProfile describes a column in the rows that are certainly data.
+type columnProfile struct {
 	numbers []float64
 	strings int
 	empty   int
 }
 
-func (p profile) numeric() bool { return len(p.numbers) > 0 && p.strings == 0 }
+func (p columnProfile) isNumeric() bool { return len(p.numbers) > 0 && p.strings == 0 }
 
 // skipSummaries removes the rows that are not data, with a warning for each.
 func (t *Table) skipSummaries() {
-	columns, labels := make([]profile, len(t.Names)), map[string]int{}
+	columns, labels := make([]columnProfile, len(t.Names)), map[string]int{}
 	for i, row := range t.Rows {
-		if at, _ := labelOf(row); at >= 0 {
+		if at, _ := findSummaryLabel(row); at >= 0 {
 			labels[row[at]]++
 			continue
 		}
@@ -69,7 +69,7 @@ func (t *Table) skipSummaries() {
 			continue
 		}
 		for j, cell := range row {
-			switch f, ok := number(cell); {
+			switch f, ok := parseNumber(cell); {
 			case ok:
 				columns[j].numbers = append(columns[j].numbers, f)
 			case cell == "":
@@ -81,8 +81,8 @@ func (t *Table) skipSummaries() {
 	}
 	t.deleteRows(func(i int) bool {
 		row := t.Rows[i]
-		switch at, s := labelOf(row); {
-		case at >= 0 && (labels[row[at]] == 1 || columns[at].numeric()) && isSummary(row, at, s, columns):
+		switch at, s := findSummaryLabel(row); {
+		case at >= 0 && (labels[row[at]] == 1 || columns[at].isNumeric()) && isSummary(row, at, s, columns):
 			t.warn("line %d is skipped, because it looks like a summary row (%q)", t.Lines[i], row[at])
 		case t.mayBeRemark(i) && isRemark(row, columns):
 			t.warn("line %d is skipped, because it has text where the other rows have numbers", t.Lines[i])
@@ -94,20 +94,20 @@ func (t *Table) skipSummaries() {
 }
 
 // isSummary reports whether a row with a summary label in the given column has at least two more signs of a summary.
-func isSummary(row []string, label int, s statistic, columns []profile) bool {
+func isSummary(row []string, label int, s statistic, columns []columnProfile) bool {
 	styled := row[label] != strings.ToLower(row[label]) || strings.ToLower(row[label]) == strings.ToUpper(row[label])
 	gaps, computed, contradicted := false, false, false
 	for i, p := range columns {
-		f, ok := number(row[i])
+		f, ok := parseNumber(row[i])
 		isFullColumn := p.empty == 0 && len(p.numbers)+p.strings > 0
 		gaps = gaps || (row[i] == "" && isFullColumn)
 		if ok && len(p.numbers) > 1 && slices.Min(p.numbers) != slices.Max(p.numbers) {
-			agrees := s.agrees(f, p.numbers) && (styled || s != extreme)
+			agrees := s.matchesValue(f, p.numbers) && (styled || s != extreme)
 			computed, contradicted = computed || agrees, contradicted || !agrees
 		}
 	}
 	signs := 0
-	for _, sign := range []bool{columns[label].numeric(), styled, gaps, computed && !contradicted} {
+	for _, sign := range []bool{columns[label].isNumeric(), styled, gaps, computed && !contradicted} {
 		if sign {
 			signs++
 		}
@@ -115,8 +115,8 @@ func isSummary(row []string, label int, s statistic, columns []profile) bool {
 	return signs >= 2
 }
 
-// agrees reports whether a rounded value is the statistic of the numbers.
-func (s statistic) agrees(value float64, numbers []float64) bool {
+// matchesValue reports whether a rounded value is the statistic of the numbers.
+func (s statistic) matchesValue(value float64, numbers []float64) bool {
 	total := 0.0
 	for _, f := range numbers {
 		total += f
@@ -140,10 +140,10 @@ func (t *Table) mayBeRemark(i int) bool {
 var placeholders = []string{"", "auto", "none", "null", "default", "nan", "inf", "n/a", "na", "true", "false"}
 
 // isRemark reports whether a row without numbers has text in two numeric columns, or is a single cell of text.
-func isRemark(row []string, columns []profile) bool {
+func isRemark(row []string, columns []columnProfile) bool {
 	misplaced, missing := 0, 0
 	for i, p := range columns {
-		if !p.numeric() || len(p.numbers) < 2 {
+		if !p.isNumeric() || len(p.numbers) < 2 {
 			continue
 		}
 		if !slices.Contains(placeholders, strings.ToLower(row[i])) {

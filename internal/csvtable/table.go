@@ -51,7 +51,7 @@ func Read(text string, opt Options) (*Table, error) {
 		return nil, err
 	}
 	text, delimiter := detectDelimiter(text)
-	t, count, err := split(text, delimiter, opt.MaxRows)
+	t, count, err := splitRows(text, delimiter, opt.MaxRows)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func detectDelimiter(text string) (rest string, delimiter rune) {
 	}
 	delimiter = ','
 	longest := 0
-	most := 0
+	maxCount := 0
 	sample := text[:min(len(text), 1<<20)] + "\n"
 	for _, d := range ",;\t|" {
 		quoted := false
@@ -116,9 +116,9 @@ func detectDelimiter(text string) (rest string, delimiter rune) {
 					run = 0
 				}
 				run++
-				isBetter := run > longest || (run == longest && n > most)
+				isBetter := run > longest || (run == longest && n > maxCount)
 				if n > 0 && isBetter {
-					delimiter, longest, most = d, run, n
+					delimiter, longest, maxCount = d, run, n
 				}
 				before = n
 				n = 0
@@ -138,8 +138,8 @@ func detectDelimiter(text string) (rest string, delimiter rune) {
 	return text, delimiter
 }
 
-// split returns the lines that have a value, without their trailing empty cells. Lines far beyond maxRows are only counted.
-func split(text string, delimiter rune, maxRows int) (t *Table, counted int, err error) {
+// splitRows returns the lines that have a value, without their trailing empty cells. Lines far beyond maxRows are only counted.
+func splitRows(text string, delimiter rune, maxRows int) (t *Table, counted int, err error) {
 	r := csv.NewReader(strings.NewReader(text))
 	r.Comma = delimiter
 	r.FieldsPerRecord = -1
@@ -263,8 +263,8 @@ func countValues(row []string) (n int) {
 	return n
 }
 
-// number parses a cell that has digits, with an optional percent sign.
-func number(cell string) (float64, bool) {
+// parseNumber parses a cell that has digits, with an optional percent sign.
+func parseNumber(cell string) (float64, bool) {
 	if cell == "" || !strings.ContainsRune("+-.0123456789", rune(cell[0])) {
 		return 0, false
 	}
@@ -272,4 +272,4 @@ func number(cell string) (float64, bool) {
 	return f, err == nil
 }
 
-func isNumber(cell string) bool { _, ok := number(cell); return ok }
+func isNumber(cell string) bool { _, ok := parseNumber(cell); return ok }

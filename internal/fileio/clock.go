@@ -10,8 +10,8 @@ import (
 // Clocks measures the clocks of file systems. That of a file server may differ from this machine's. The zero value is ready to use, by
 // one goroutine at a time.
 type Clocks struct {
-	ahead map[string]time.Duration // by device
-	since time.Time
+	offsets    map[string]time.Duration // by device
+	measuredAt time.Time
 }
 
 // Ahead returns how far the clock that dates the files in dir is ahead of this machine's. To find out, it creates and removes a file
@@ -21,12 +21,12 @@ func (c *Clocks) Ahead(dir string) time.Duration {
 	if err != nil {
 		return 0
 	}
-	if time.Since(c.since) > time.Minute { // clocks drift
-		c.ahead, c.since = map[string]time.Duration{}, time.Now()
+	if time.Since(c.measuredAt) > time.Minute { // clocks drift
+		c.offsets, c.measuredAt = map[string]time.Duration{}, time.Now()
 	}
 	number, _ := inode(info)
 	device := fmt.Sprint(filepath.VolumeName(dir), number) // Windows has only the name
-	if ahead, known := c.ahead[device]; known {
+	if ahead, known := c.offsets[device]; known {
 		return ahead
 	}
 	before := time.Now()
@@ -40,8 +40,8 @@ func (c *Clocks) Ahead(dir string) time.Duration {
 	if err != nil {
 		return 0
 	}
-	c.ahead[device] = clockOffset(info.ModTime(), before, after)
-	return c.ahead[device]
+	c.offsets[device] = clockOffset(info.ModTime(), before, after)
+	return c.offsets[device]
 }
 
 // clockOffset returns the offset of a clock that gave the time stamp to a file created between before and after. It is 0 if rounding

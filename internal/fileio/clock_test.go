@@ -20,7 +20,7 @@ func TestMeasuringAClockLeavesNoFile(t *testing.T) {
 	var c Clocks
 	dir := t.TempDir()
 	c.Ahead(dir)
-	if left, err := os.ReadDir(dir); err != nil || len(left) != 0 || len(c.ahead) != 1 {
-		t.Errorf("left %v (%v), measured %v", left, err, c.ahead)
+	if left, err := os.ReadDir(dir); err != nil || len(left) != 0 || len(c.offsets) != 1 {
+		t.Errorf("left %v (%v), measured %v", left, err, c.offsets)
 	}
 }

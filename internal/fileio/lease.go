@@ -24,12 +24,12 @@ import (
 // and then removes claim-N. The holder updates its file's modification time as a heartbeat. It has lost the lease when its file
 // is gone.
 type DirLease struct {
-	path string
-	file *os.File      // locked, so that processes which share locks see immediately that the holder is alive
-	lost chan struct{} // closed when the loss was noticed
-	once sync.Once
-	stop chan struct{}
-	done sync.WaitGroup
+	path     string
+	file     *os.File      // locked, so that processes which share locks see immediately that the holder is alive
+	lost     chan struct{} // closed when the loss was noticed
+	lostOnce sync.Once
+	stop     chan struct{}
+	done     sync.WaitGroup
 	// Forced means that the previous holder's lease expired. That process may continue if its machine wakes up.
 	Forced bool
 }
@@ -74,25 +74,25 @@ var heartbeat = 2 * time.Second
 // the directory.
 const timeoutBeats, staleBeats = 10, 3
 
-// released is the modification time that marks a lease file as released.
-var released = time.Unix(0, 0)
+// releasedTime is the modification time that marks a lease file as released.
+var releasedTime = time.Unix(0, 0)
 
 // processStart tells this process from an earlier one with the same PID.
 var processStart = strconv.FormatInt(time.Now().UnixNano(), 36)
 
-func me() Holder {
+func thisProcess() Holder {
 	return Holder{Machine: Machine(), Place: Boot(), PID: os.Getpid(), Process: processStart}
 }
 
 // Here reports whether the process was started on this machine since its boot, under any host name.
 func (h Holder) Here() bool { return h.Place != "" && h.Place == Boot() }
 
-// gone reports whether the process has certainly ended. Only a process of the same system can tell.
-func (h Holder) gone() bool {
+// hasExited reports whether the process has certainly ended. Only a process of the same system can tell.
+func (h Holder) hasExited() bool {
 	if !h.Here() || h.Process == processStart {
 		return false
 	}
-	if runtime.GOOS == "windows" { // it has no signal 0, and clones may have the same boot ID, so only lostLock can tell
+	if runtime.GOOS == "windows" { // it has no signal 0, and clones may have the same boot ID, so only hasLostLock can tell
 		return false
 	}
 	p, err := os.FindProcess(h.PID)
@@ -106,17 +106,17 @@ func (h Holder) gone() bool {
 	return err == nil && len(command) == 0 // it has ended, and nobody has asked how
 }
 
-// boot identifies the running kernel of the process's machine, which containers share. It is empty if it is not known.
-func (h Holder) boot() string {
+// bootID identifies the running kernel of the process's machine, which containers share. It is empty if it is not known.
+func (h Holder) bootID() string {
 	boot, _, _ := strings.Cut(h.Place, "pid:")
 	return boot
 }
 
-// lostLock reports whether the kernel has released the holder's lock of the lease file, which proves that the holder has ended, even
+// hasLostLock reports whether the kernel has released the holder's lock of the lease file, which proves that the holder has ended, even
 // if it ran in another container. The proof needs the same kernel and the same file system instance: two mounts of a network
 // file system may not share locks.
-func (h Holder) lostLock(path string, device, node uint64) bool {
-	if !h.Locked || h.boot() == "" || h.boot() != me().boot() || h.Process == processStart || h.Device != device || h.Node != node {
+func (h Holder) hasLostLock(path string, device, node uint64) bool {
+	if !h.Locked || h.bootID() == "" || h.bootID() != thisProcess().bootID() || h.Process == processStart || h.Device != device || h.Node != node {
 		return false
 	}
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -156,14 +156,14 @@ func readLease(path string) (h Holder, renewed time.Time, err error) {
 	}
 	defer func() { _ = f.Close() }() // it was read
 	info, err := f.Stat()
-	if err != nil || info.ModTime().Equal(released) {
+	if err != nil || info.ModTime().Equal(releasedTime) {
 		return h, renewed, err
 	}
 	_ = json.NewDecoder(f).Decode(&h) // an unknown holder counts, too: the disk may have been full
 	device, node := inode(info)
 	h.copied = h.Node != 0 && h.Node != node
-	isLocalCopy := h.copied && h.Place == me().Place && h.Device == device
-	if h.gone() || h.lostLock(path, device, node) || isLocalCopy {
+	isLocalCopy := h.copied && h.Place == thisProcess().Place && h.Device == device
+	if h.hasExited() || h.hasLostLock(path, device, node) || isLocalCopy {
 		return h, renewed, nil
 	}
 	return h, info.ModTime(), nil
@@ -259,7 +259,7 @@ func Take(dir string, onWait func(Holder)) (*DirLease, error) {
 		return nil, err
 	}
 	l.file = f
-	mine := me()
+	mine := thisProcess()
 	if info, err := f.Stat(); err == nil {
 		mine.Device, mine.Node = inode(info)
 	}
@@ -307,7 +307,7 @@ func (l *DirLease) renew() {
 // checkLost returns ErrLost if err means that the lease file is gone, and otherwise err.
 func (l *DirLease) checkLost(err error) error {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) {
-		l.once.Do(func() { close(l.lost) })
+		l.lostOnce.Do(func() { close(l.lost) })
 		return ErrLost
 	}
 	return err
@@ -341,7 +341,7 @@ func (l *DirLease) Release() {
 		close(l.stop)
 	}
 	l.done.Wait()
-	_ = os.Chtimes(l.path, released, released) // if that fails, the next process waits for the lease to expire
+	_ = os.Chtimes(l.path, releasedTime, releasedTime) // if that fails, the next process waits for the lease to expire
 	Unlock(l.file)
 }
 

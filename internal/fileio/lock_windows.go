@@ -11,7 +11,7 @@ import (
 // releases the lock of a process that dies, however it dies.
 func TryLock(f *os.File) error {
 	const exclusive = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
-	err := windows.LockFileEx(windows.Handle(f.Fd()), exclusive, 0, 1, 0, beyondTheEnd())
+	err := windows.LockFileEx(windows.Handle(f.Fd()), exclusive, 0, 1, 0, lockOffset())
 	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
 		return ErrLocked
 	}
@@ -20,12 +20,12 @@ func TryLock(f *os.File) error {
 
 // Lock waits until nobody else has the lock, and locks the file until f is closed.
 func Lock(f *os.File) error {
-	return windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_EXCLUSIVE_LOCK, 0, 1, 0, beyondTheEnd())
+	return windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_EXCLUSIVE_LOCK, 0, 1, 0, lockOffset())
 }
 
-// beyondTheEnd is the offset of the byte that is locked. It is beyond the end of the file,
+// lockOffset is the offset of the byte that is locked. It is beyond the end of the file,
 // because nobody else could read a locked byte.
-func beyondTheEnd() *windows.Overlapped { return &windows.Overlapped{OffsetHigh: 1 << 30} }
+func lockOffset() *windows.Overlapped { return &windows.Overlapped{OffsetHigh: 1 << 30} }
 
 // inode is not known here.
 func inode(os.FileInfo) (device, node uint64) { return 0, 0 }

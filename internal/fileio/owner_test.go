@@ -21,7 +21,7 @@ func TestOwnerIsRecognizedUnderANewName(t *testing.T) {
 	} {
 		file := filepath.Join(t.TempDir(), "machine")
 		for _, s := range steps {
-			if owns, err := s.machine.own(file); owns != s.owns || err != nil {
+			if owns, err := s.machine.claimOwnership(file); owns != s.owns || err != nil {
 				t.Errorf("%s: %+v owns the directory: %t, %v", name, s.machine, owns, err)
 			}
 		}
@@ -35,7 +35,7 @@ func TestOwnerFileOfAReleasedVersion(t *testing.T) {
 	if err := os.WriteFile(file, []byte(earlier.Name), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if owns, err := earlier.own(file); !owns || err != nil {
+	if owns, err := earlier.claimOwnership(file); !owns || err != nil {
 		t.Fatalf("the directory was not adopted: %v", err)
 	}
 	if !OwnedHere(file) {

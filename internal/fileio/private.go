@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 )
 
-// closedFile is in a directory that was closed to other accounts. If the directory was opened up later, that was deliberate.
-const closedFile = "private"
+// privateMarker is in a directory that was closed to other accounts. If the directory was opened up later, that was deliberate.
+const privateMarker = "private"
 
 // MakePrivate makes a directory that only its owner can enter, unless there is one with something in it.
 func MakePrivate(dir string) error {
@@ -36,7 +36,7 @@ func ClosePrivate(dir string) (wasOpen bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	mark, err := os.OpenFile(filepath.Join(dir, closedFile), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	mark, err := os.OpenFile(filepath.Join(dir, privateMarker), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return false, nil
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestPrivateFolders(t *testing.T) {
+func TestPrivateDirectories(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("folders have no modes")
 	}

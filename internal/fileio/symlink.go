@@ -31,7 +31,7 @@ func checkSymlink(link string, err error, lstat func(string) (fs.FileInfo, error
 	isUnsupported := errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EPERM) // see symlink(2)
 	switch {
 	case runtime.GOOS != "windows" && isUnsupported:
-		return fmt.Errorf("the file system of %s %w; hint: %s", filepath.Dir(link), ErrVolumeWithoutSymlinks, otherHome)
+		return fmt.Errorf("the file system of %s %w; hint: %s", filepath.Dir(link), ErrVolumeWithoutSymlinks, otherHomeHint)
 	case runtime.GOOS != "windows":
 		return err
 	case errors.Is(err, privilegeNotHeld), errors.Is(err, errors.ErrUnsupported):

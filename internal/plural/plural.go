@@ -16,18 +16,18 @@ func Count[N int | int64](n N, noun string) string {
 
 // List returns the first names, and counts the others.
 func List(names []string) string {
-	const most = 6
-	text := strings.Join(names[:min(most, len(names))], ", ")
-	if more := len(names) - most; more > 0 {
+	const maxNames = 6
+	text := strings.Join(names[:min(maxNames, len(names))], ", ")
+	if more := len(names) - maxNames; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
 }
 
 // Few joins at most most items with commas. If there are more, the last one counts the rest: "a, b, 3 more".
-func Few(items []string, most int) string {
-	if len(items) > most {
-		items = append(items[:most-1:most-1], fmt.Sprintf("%d more", len(items)-most+1))
+func Few(items []string, limit int) string {
+	if len(items) > limit {
+		items = append(items[:limit-1:limit-1], fmt.Sprintf("%d more", len(items)-limit+1))
 	}
 	return strings.Join(items, ", ")
 }

@@ -22,22 +22,22 @@ var (
 	contentTimeout = time.Minute
 )
 
-// hung counts the abandoned steps that have not returned, by directory.
-var hung = struct {
+// hungSteps counts the abandoned steps that have not returned, by directory.
+var hungSteps = struct {
 	sync.Mutex
 	steps map[string]int
 }{steps: map[string]int{}}
 
-func addHung(dir string, n int) int {
-	hung.Lock()
-	defer hung.Unlock()
-	hung.steps[dir] += n
-	return hung.steps[dir]
+func addHungSteps(dir string, n int) int {
+	hungSteps.Lock()
+	defer hungSteps.Unlock()
+	hungSteps.steps[dir] += n
+	return hungSteps.steps[dir]
 }
 
-// await returns the result of a step in the shared directory dir, or ErrHung. After ErrHung, the step may still use its variables.
-func await[T any](dir string, limit time.Duration, step func() (T, error)) (none T, _ error) {
-	if addHung(dir, 0) > 0 {
+// callWithTimeout returns the result of a step in the shared directory dir, or ErrHung. After ErrHung, the step may still use its variables.
+func callWithTimeout[T any](dir string, limit time.Duration, step func() (T, error)) (none T, _ error) {
+	if addHungSteps(dir, 0) > 0 {
 		return none, ErrHung
 	}
 	var result T
@@ -52,17 +52,17 @@ func await[T any](dir string, limit time.Duration, step func() (T, error)) (none
 		return result, err
 	case <-time.After(limit):
 	}
-	addHung(dir, 1)
+	addHungSteps(dir, 1)
 	go func() {
 		<-done
-		addHung(dir, -1)
+		addHungSteps(dir, -1)
 	}()
 	return none, ErrHung
 }
 
-// do is await for a step without a result.
-func do(dir string, limit time.Duration, step func() error) error {
-	_, err := await(dir, limit, func() (struct{}, error) { return struct{}{}, step() })
+// runWithTimeout is await for a step without a result.
+func runWithTimeout(dir string, limit time.Duration, step func() error) error {
+	_, err := callWithTimeout(dir, limit, func() (struct{}, error) { return struct{}{}, step() })
 	return err
 }
 
@@ -74,7 +74,7 @@ type Reader struct {
 
 // read fills a prefix of buf, and returns it; less only at the end of the file. After an error, buf must not be used again.
 func (r *Reader) read(buf []byte, offset int64) ([]byte, error) {
-	n, err := await(r.dir, contentTimeout, func() (int, error) { return r.f.ReadAt(buf, offset) })
+	n, err := callWithTimeout(r.dir, contentTimeout, func() (int, error) { return r.f.ReadAt(buf, offset) })
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, withoutPath(err)
 	}
@@ -102,7 +102,7 @@ func (r *Reader) Close() { closeFile(r.dir, r.f) }
 
 // closeFile closes a file that has nothing left to write.
 func closeFile(dir string, f *os.File) {
-	if errors.Is(do(dir, nameTimeout, f.Close), ErrHung) {
+	if errors.Is(runWithTimeout(dir, nameTimeout, f.Close), ErrHung) {
 		go func() { _ = f.Close() }() // the step may not have begun
 	}
 }

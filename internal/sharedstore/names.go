@@ -75,13 +75,13 @@ type Chunk struct {
 const ChunkSize = 2 << 20
 
 var (
-	goodDigest = regexp.MustCompile(`^[0-9a-f]{64}$`)
-	goodWord   = regexp.MustCompile(`^[0-9A-Za-z]{1,64}$`)
+	validDigest = regexp.MustCompile(`^[0-9a-f]{64}$`)
+	validWord   = regexp.MustCompile(`^[0-9A-Za-z]{1,64}$`)
 )
 
 // Check returns an error unless all fields of the copy are safe in file names.
 func (c Copy) Check() error {
-	if !goodWord.MatchString(c.Store) || !goodWord.MatchString(c.Home) || !goodDigest.MatchString(c.Digest) {
+	if !validWord.MatchString(c.Store) || !validWord.MatchString(c.Home) || !validDigest.MatchString(c.Digest) {
 		return fmt.Errorf("store %.80q, home %.80q and digest %.80q do not identify a checkpoint", c.Store, c.Home, c.Digest)
 	}
 	return nil
@@ -96,5 +96,5 @@ func parseFile(name string) (f File, ok bool) {
 	digest, serial, _ := strings.Cut(name, ".")
 	n, err := strconv.ParseUint(serial, 16, 64)
 	f = File{digest, n}
-	return f, err == nil && goodDigest.MatchString(digest) && f.name() == name
+	return f, err == nil && validDigest.MatchString(digest) && f.name() == name
 }

@@ -37,15 +37,15 @@ type Part struct {
 
 	name      string    // as it was written
 	path      string    // where it is now
-	published Namespace // zero until it has a name from the coordinator
+	namespace Namespace // zero until it has a name from the coordinator
 }
 
 // Prepare returns an error unless this process can write a checkpoint of a size to a namespace.
 func (s *Store) Prepare(n Namespace, size int64) error {
-	if !goodWord.MatchString(n.Home) {
+	if !validWord.MatchString(n.Home) {
 		return fmt.Errorf("%.80q does not identify a home", n.Home)
 	}
-	return do(s.dir, nameTimeout, func() error { return s.prepare(n, size) })
+	return runWithTimeout(s.dir, nameTimeout, func() error { return s.prepare(n, size) })
 }
 
 func (s *Store) prepare(n Namespace, size int64) error {
@@ -71,10 +71,10 @@ func (s *Store) Write(n Namespace, worker string, r io.Reader, size int64) (*Par
 	path := s.path(n.Name(), p.name)
 	p.path = path
 	inUse.Store(p.name, true)
-	f, err := await(s.dir, nameTimeout, func() (*os.File, error) { return os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644) })
+	f, err := callWithTimeout(s.dir, nameTimeout, func() (*os.File, error) { return os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644) })
 	if err = withoutPath(err); err == nil {
 		if p.Digest, err = s.copyHashed(f, r, size); err == nil {
-			err = withoutPath(do(s.dir, contentTimeout, func() error { return seal(f, nil) }))
+			err = withoutPath(runWithTimeout(s.dir, contentTimeout, func() error { return syncAndClose(f, nil) }))
 		}
 		if err != nil {
 			closeFile(s.dir, f)
@@ -98,7 +98,7 @@ func (s *Store) copyHashed(f *os.File, r io.Reader, size int64) (digest string, 
 		hashing.Go(func() { _, _ = hash.Write(block) }) // a hash never fails
 		size -= int64(len(block))
 		flush := size > 0 && size%syncEvery < int64(len(block))
-		err := do(s.dir, contentTimeout, func() error {
+		err := runWithTimeout(s.dir, contentTimeout, func() error {
 			if _, err := f.Write(block); err != nil || !flush {
 				return err
 			}
@@ -112,10 +112,10 @@ func (s *Store) copyHashed(f *os.File, r io.Reader, size int64) (digest string, 
 }
 
 // Open opens the part for reading.
-func (p *Part) Open() (*Reader, error) { return p.Store.open(p.inStore()) }
+func (p *Part) Open() (*Reader, error) { return p.Store.open(p.relativePath()) }
 
-// inStore returns the part's path from the root of the store.
-func (p *Part) inStore() string {
+// relativePath returns the part's path from the root of the store.
+func (p *Part) relativePath() string {
 	return filepath.Join(filepath.Base(filepath.Dir(p.path)), filepath.Base(p.path))
 }
 
@@ -126,7 +126,7 @@ func (p *Part) Publish(c Copy) error {
 		return err
 	case c.Store != p.Store.ID || c.Digest != p.Digest:
 		return fmt.Errorf("checkpoint %.12s cannot be stored as %.12s", p.Digest, c.Digest)
-	case p.published != Namespace{} && p.published != c.Namespace:
+	case p.namespace != Namespace{} && p.namespace != c.Namespace:
 		return errors.New("the copy may belong to the coordinator that this one has replaced")
 	}
 	s := p.Store
@@ -137,12 +137,12 @@ func (p *Part) Publish(c Copy) error {
 		return err
 	}
 	from, to := p.path, s.path(c.Name(), c.name())
-	if err := do(s.dir, nameTimeout, func() error { return errors.Unwrap(os.Rename(from, to)) }); err != nil {
+	if err := runWithTimeout(s.dir, nameTimeout, func() error { return errors.Unwrap(os.Rename(from, to)) }); err != nil {
 		return err
 	}
-	p.path, p.published = to, c.Namespace
+	p.path, p.namespace = to, c.Namespace
 	inUse.Delete(p.name)
-	return withoutPath(do(s.dir, contentTimeout, func() error { return fileio.SyncDir(filepath.Dir(to)) }))
+	return withoutPath(runWithTimeout(s.dir, contentTimeout, func() error { return fileio.SyncDir(filepath.Dir(to)) }))
 }
 
 // Discard deletes the part, unless it was published: only the coordinator knows whether such a file is needed. p may be nil.
@@ -150,8 +150,8 @@ func (p *Part) Discard() {
 	if p == nil {
 		return
 	}
-	if p.published == (Namespace{}) {
-		_ = p.Store.remove(p.inStore()) // RemoveLeftovers tries again
+	if p.namespace == (Namespace{}) {
+		_ = p.Store.remove(p.relativePath()) // RemoveLeftovers tries again
 	}
 	inUse.Delete(p.name)
 }
@@ -160,12 +160,12 @@ func (p *Part) Discard() {
 // In another namespace, a copy of the home may run a worker with the same ID.
 func (s *Store) RemoveLeftovers(n Namespace, worker string) {
 	// After an error, they stay until the next call.
-	paths, _ := await(s.dir, nameTimeout, func() ([]string, error) { return fs.Glob(os.DirFS(s.path()), n.Home+"-*/*"+partSuffix) })
+	paths, _ := callWithTimeout(s.dir, nameTimeout, func() ([]string, error) { return fs.Glob(os.DirFS(s.path()), n.Home+"-*/*"+partSuffix) })
 	for _, path := range paths {
 		if _, used := inUse.Load(filepath.Base(path)); used {
 			continue
 		}
-		st, err := await(s.dir, nameTimeout, func() (fs.FileInfo, error) { return os.Lstat(s.path(path)) })
+		st, err := callWithTimeout(s.dir, nameTimeout, func() (fs.FileInfo, error) { return os.Lstat(s.path(path)) })
 		if err == nil && (strings.HasPrefix(path, n.Name()+"/"+worker+".") || time.Since(st.ModTime()) > maxPartAge) {
 			_ = s.remove(path) // likewise
 		}

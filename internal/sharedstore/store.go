@@ -39,12 +39,12 @@ func Open(dir string) (*Store, error) {
 	if dir == "" {
 		return nil, errors.New("--shared-checkpoints is not set")
 	}
-	return await(dir, nameTimeout, func() (*Store, error) { return openStore(dir) })
+	return callWithTimeout(dir, nameTimeout, func() (*Store, error) { return openStore(dir) })
 }
 
 func openStore(dir string) (*Store, error) {
 	s := &Store{dir: dir}
-	text, err := readStart(s.path(idName))
+	text, err := readIDFile(s.path(idName))
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err = os.Stat(dir); err == nil {
 			return nil, ErrUnmarked
@@ -54,14 +54,14 @@ func openStore(dir string) (*Store, error) {
 		return nil, withoutPath(err)
 	}
 	s.ID = strings.TrimSpace(string(text))
-	if !goodWord.MatchString(s.ID) {
+	if !validWord.MatchString(s.ID) {
 		return nil, fmt.Errorf("%s is damaged", s.path(idName))
 	}
 	return s, nil
 }
 
-// readStart reads no more of a file than an ID needs.
-func readStart(path string) ([]byte, error) {
+// readIDFile reads no more of a file than an ID needs.
+func readIDFile(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -74,19 +74,19 @@ func readStart(path string) ([]byte, error) {
 func Exists(dir string) bool { return isDir(dir, dir) }
 
 func isDir(dir, path string) bool {
-	st, err := await(dir, nameTimeout, func() (fs.FileInfo, error) { return os.Stat(path) })
+	st, err := callWithTimeout(dir, nameTimeout, func() (fs.FileInfo, error) { return os.Stat(path) })
 	return err == nil && st.IsDir()
 }
 
 // Writable reports whether this process may create a store in dir.
 func Writable(dir string) bool {
-	is, _ := await(dir, nameTimeout, func() (bool, error) { return fileio.Writable(dir), nil }) // false if it hangs
+	is, _ := callWithTimeout(dir, nameTimeout, func() (bool, error) { return fileio.Writable(dir), nil }) // false if it hangs
 	return is
 }
 
 // Free returns the free bytes of a store, or an error if this process cannot write to it.
 func (s *Store) Free() (int64, error) {
-	return await(s.dir, nameTimeout, func() (int64, error) {
+	return callWithTimeout(s.dir, nameTimeout, func() (int64, error) {
 		if !fileio.Writable(s.path()) {
 			return 0, errNotWritable
 		}
@@ -102,7 +102,7 @@ func Invites(dir string) bool { return isDir(dir, filepath.Join(dir, RootName)) 
 
 // Create creates a store in an existing directory, unless it has one.
 func Create(dir string) (*Store, error) {
-	return await(dir, nameTimeout, func() (*Store, error) { return create(dir) })
+	return callWithTimeout(dir, nameTimeout, func() (*Store, error) { return create(dir) })
 }
 
 func create(dir string) (*Store, error) {
@@ -118,7 +118,7 @@ func create(dir string) (*Store, error) {
 		return nil, withoutPath(err)
 	}
 	_, err = f.WriteString(rand.Text() + "\n")
-	if err = cmp.Or(err, seal(f, err), fileio.SyncDir(s.path())); err != nil {
+	if err = cmp.Or(err, syncAndClose(f, err), fileio.SyncDir(s.path())); err != nil {
 		_ = os.Remove(f.Name()) // the first error tells more
 		return nil, withoutPath(err)
 	}
@@ -129,8 +129,8 @@ func (s *Store) path(names ...string) string {
 	return filepath.Join(s.dir, RootName, filepath.Join(names...))
 }
 
-// seal makes a new file durable and closes it. err is the result of writing it.
-func seal(f *os.File, err error) error {
+// syncAndClose makes a new file durable and closes it. err is the result of writing it.
+func syncAndClose(f *os.File, err error) error {
 	if err == nil {
 		_ = f.Chmod(readOnly) // undoes the umask; some volumes have fixed permissions
 		err = f.Sync()
@@ -150,12 +150,12 @@ func withoutPath(err error) error {
 func (s *Store) verify() error {
 	now, err := Open(s.dir)
 	if err == nil && now.ID != s.ID {
-		return errOther
+		return errOtherStore
 	}
 	return err
 }
 
-var errOther = errors.New("it is a different directory, with another " + RootName + "/" + idName)
+var errOtherStore = errors.New("it is a different directory, with another " + RootName + "/" + idName)
 
 // OpenCopy opens a checkpoint in the shared directory dir. The caller must verify its digest.
 func OpenCopy(dir string, c Copy) (*Reader, error) {
@@ -175,7 +175,7 @@ func OpenCopy(dir string, c Copy) (*Reader, error) {
 
 // open opens a regular file. Other users can write to the store, so a symbolic link must not expose the files of this machine.
 func (s *Store) open(name string) (*Reader, error) {
-	f, err := await(s.dir, nameTimeout, func() (*os.File, error) { return s.openRegular(name) })
+	f, err := callWithTimeout(s.dir, nameTimeout, func() (*os.File, error) { return s.openRegular(name) })
 	if err != nil {
 		return nil, err
 	}
@@ -219,7 +219,7 @@ func ReadChunk(dir string, c Copy, offset int64) ([]byte, error) {
 
 // List returns the checkpoints of a namespace.
 func (s *Store) List(n Namespace) (files []File, err error) {
-	entries, err := await(s.dir, nameTimeout, func() ([]fs.DirEntry, error) { return os.ReadDir(s.path(n.Name())) })
+	entries, err := callWithTimeout(s.dir, nameTimeout, func() ([]fs.DirEntry, error) { return os.ReadDir(s.path(n.Name())) })
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, withoutPath(err)
 	}
@@ -243,7 +243,7 @@ func (s *Store) Remove(n Namespace, files []File) (err error) {
 }
 
 func (s *Store) remove(name string) error {
-	return do(s.dir, nameTimeout, func() error {
+	return runWithTimeout(s.dir, nameTimeout, func() error {
 		root, err := s.openRoot()
 		if err != nil {
 			return withoutPath(err)

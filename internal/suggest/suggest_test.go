@@ -3,12 +3,12 @@ package suggest
 import "testing"
 
 func TestNearest(t *testing.T) {
-	verbs := []string{"logs", "ls", "plan", "results", "resume", "rm", "run", "status", "submit"}
+	commands := []string{"logs", "ls", "plan", "results", "resume", "rm", "run", "status", "submit"}
 	for word, want := range map[string]string{
 		"result": "results", "log": "logs", "resum": "resume", "res": "resume", "rnu": "run", "stats": "status", "Log": "logs", "l": "ls",
 		"logs": "", "xyzzy": "", "": "", "r": "rm",
 	} {
-		if got := Nearest(word, verbs); got != want {
+		if got := Nearest(word, commands); got != want {
 			t.Errorf("the nearest to %q is %q, want %q", word, got, want)
 		}
 	}

@@ -101,7 +101,7 @@ func EachFrom(r io.Reader, at int64, fn func(Record) error) error {
 		}
 		record = append(record, data...)
 		if kind == wholeRecord || kind == lastOfRecord {
-			parsed := recordOf(record)
+			parsed := parseRecord(record)
 			parsed.End = at
 			if err := fn(parsed); err != nil {
 				return err
@@ -118,12 +118,12 @@ func ignoreEOF(err error) error {
 	return err
 }
 
-// recordOf reads the parts of a record that are known here.
-func recordOf(message []byte) (r Record) {
+// parseRecord reads the parts of a record that are known here.
+func parseRecord(message []byte) (r Record) {
 	eachField(message, func(field protowire.Number, value []byte, _ uint64) {
 		switch kind := Kind(field); kind {
 		case History, Summary, Config:
-			r.Kind, r.Items = kind, itemsOf(value)
+			r.Kind, r.Items = kind, parseItems(value)
 		case Metric:
 			r.Kind = kind
 			eachField(value, func(field protowire.Number, value []byte, _ uint64) {
@@ -139,7 +139,7 @@ func recordOf(message []byte) (r Record) {
 			eachField(value, func(field protowire.Number, value []byte, _ uint64) {
 				switch field {
 				case 4:
-					r.Items = itemsOf(value)
+					r.Items = parseItems(value)
 				case 8:
 					r.Name = string(value)
 				case 17:
@@ -184,8 +184,8 @@ func eachField(message []byte, fn func(field protowire.Number, value []byte, num
 	}
 }
 
-// itemsOf returns the items of a record.
-func itemsOf(record []byte) (list []Item) {
+// parseItems returns the items of a record.
+func parseItems(record []byte) (list []Item) {
 	eachField(record, func(field protowire.Number, value []byte, _ uint64) {
 		if field != 1 {
 			return

@@ -65,12 +65,12 @@ type state struct {
 
 // Autoscaler keeps as many jobs in a scheduler's queue as waiting trials need.
 type Autoscaler struct {
-	cl      Coordinator
+	client  Coordinator
 	queue   launch.Queue
 	options Options
 	state
-	listed     time.Time // when this process last listed the queue; zero if it has not
-	said, says []string  // the lasting conditions that were printed in the previous pass, and in this one
+	lastListTime                    time.Time // when this process last listed the queue; zero if it has not
+	previousNotices, currentNotices []string  // the lasting conditions that were printed in the previous pass, and in this one
 }
 
 const (
@@ -87,7 +87,7 @@ const (
 
 // New returns an autoscaler for the sweeps of a coordinator.
 func New(cl Coordinator, queue launch.Queue, options Options) *Autoscaler {
-	return &Autoscaler{cl: cl, queue: queue, options: options, state: state{Jobs: map[string]*jobState{}, Killed: map[string]string{}, Failures: map[string]string{}, Probes: map[string]probe{}}}
+	return &Autoscaler{client: cl, queue: queue, options: options, state: state{Jobs: map[string]*jobState{}, Killed: map[string]string{}, Failures: map[string]string{}, Probes: map[string]probe{}}}
 }
 
 // Run reconciles the queue with the waiting trials until ctx is done. It returns an error if several jobs in a row fail.
@@ -105,47 +105,47 @@ func (k *Autoscaler) Run(ctx context.Context) error {
 				ended = "has paused for half an hour, or until the next sweep or swath up"
 			}
 			for sweep := range status {
-				status[sweep] = k.problem(ended, err)
+				status[sweep] = k.errorStatus(ended, err)
 			}
-			k.report(ctx, status, lastReportLife)
+			k.sendReport(ctx, status, lastReportLife)
 			return err
 		case err != nil:
-			k.sayOnce("%s", k.options.Message(err))
+			k.printOnce("%s", k.options.Message(err))
 			wait = min(2*wait, maxInterval)
 		default:
 			wait = min(interval<<k.Failed, maxInterval)
 		}
-		k.report(ctx, status, reportLife)
+		k.sendReport(ctx, status, reportLife)
 		select {
 		case <-ctx.Done():
 		case <-time.After(wait):
 		}
 	}
-	k.report(context.WithoutCancel(ctx), nil, 0)
+	k.sendReport(context.WithoutCancel(ctx), nil, 0)
 	return nil
 }
 
 // poll makes a pass, unless the coordinator shows that there is nothing to do. Many users share a scheduler, and squeue's manual asks
 // programs to call it as rarely as possible.
 func (k *Autoscaler) poll(ctx context.Context) (map[string]sweeps.LaunchStatus, error) {
-	if k.options.Now().Sub(k.listed) < idleInterval && k.idle(ctx) {
+	if k.options.Now().Sub(k.lastListTime) < idleInterval && k.isIdle(ctx) {
 		return nil, nil
 	}
 	return k.reconcile(ctx)
 }
 
-// idle reports whether no trial waits for a job, and the worker of every job is still connected.
-func (k *Autoscaler) idle(ctx context.Context) bool {
-	workers, err := k.cl.Workers(ctx)
+// isIdle reports whether no trial waits for a job, and the worker of every job is still connected.
+func (k *Autoscaler) isIdle(ctx context.Context) bool {
+	workers, err := k.client.Workers(ctx)
 	if err != nil {
 		return false
 	}
 	for id, job := range k.Jobs {
-		if !job.Met || !slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return w.Connected && presentAs(w, id) }) {
+		if !job.Met || !slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return w.Connected && isWorkerOfJob(w, id) }) {
 			return false
 		}
 	}
-	demands, unmet, err := Demands(ctx, k.cl, k.queue, k.options.Slots, k.options.Labels, k.RanOut)
+	demands, unmet, err := Demands(ctx, k.client, k.queue, k.options.Slots, k.options.Labels, k.RanOut)
 	return err == nil && len(demands)+len(unmet) == 0
 }
 
@@ -165,29 +165,29 @@ func (k *Autoscaler) RunOnce(ctx context.Context, file string) error {
 		k.options.Limit = 1 // enough to find out whether jobs work again
 	}
 	status, err := k.reconcile(ctx)
-	k.report(ctx, status, cronReportLife)
+	k.sendReport(ctx, status, cronReportLife)
 	if saved := fileio.ReplaceJSON(file, k.state); saved != nil {
 		err = errors.Join(err, fmt.Errorf("%w: save the job list: %w", sweeps.ErrStorage, saved))
 	}
 	return err
 }
 
-// sayOnce prints a condition when it begins, and not again while it lasts.
-func (k *Autoscaler) sayOnce(format string, args ...any) {
+// printOnce prints a condition when it begins, and not again while it lasts.
+func (k *Autoscaler) printOnce(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	if !slices.Contains(k.said, text) && !slices.Contains(k.says, text) {
+	if !slices.Contains(k.previousNotices, text) && !slices.Contains(k.currentNotices, text) {
 		k.options.Note("%s", text)
 	}
-	k.says = append(k.says, text)
+	k.currentNotices = append(k.currentNotices, text)
 }
 
 // reconcile makes one pass, and returns the status of the jobs of each sweep that has waiting trials.
 func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchStatus, error) {
-	k.said, k.says = k.says, nil
+	k.previousNotices, k.currentNotices = k.currentNotices, nil
 	status := map[string]sweeps.LaunchStatus{}
 	tokens := k.recordedTokens() // before the jobs, or one that another process has just submitted would seem to have ended
 	listed, listErr := k.queue.Jobs(ctx)
-	workers, err := k.cl.Workers(ctx)
+	workers, err := k.client.Workers(ctx)
 	if err != nil {
 		for _, job := range k.Jobs { // workers cannot connect either
 			job.AbsentSince = time.Time{}
@@ -197,22 +197,22 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 	var jobs []launch.Observed
 	var failure error
 	if listErr == nil {
-		jobs = k.observe(listed, workers)
-		failure = k.reap(ctx, listed, workers) // before Demands, which needs the jobs that ran out of memory
-		defer k.revokeSpent(ctx, tokens)       // after jobs were canceled
+		jobs = k.observeJobs(listed, workers)
+		failure = k.reapEndedJobs(ctx, listed, workers) // before Demands, which needs the jobs that ran out of memory
+		defer k.revokeUnneededTokens(ctx, tokens)       // after jobs were canceled
 	}
-	demands, unmet, err := Demands(ctx, k.cl, k.queue, k.options.Slots, k.options.Labels, k.RanOut)
+	demands, unmet, err := Demands(ctx, k.client, k.queue, k.options.Slots, k.options.Labels, k.RanOut)
 	if err != nil {
 		return nil, errors.Join(failure, err)
 	}
 	if listErr != nil {
 		for _, d := range demands {
-			status[d.Sweep] = k.problem("cannot list its jobs", listErr)
+			status[d.Sweep] = k.errorStatus("cannot list its jobs", listErr)
 		}
 		return status, fmt.Errorf("list the queue's jobs: %w", listErr)
 	}
 	for _, sweep := range slices.Sorted(maps.Keys(unmet)) {
-		k.sayOnce("warning: %s", unmet[sweep])
+		k.printOnce("warning: %s", unmet[sweep])
 		status[sweep] = sweeps.LaunchStatus{Text: k.options.Message(errors.New(unmet[sweep]))}
 	}
 
@@ -225,7 +225,7 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 		plan.Submit = slices.DeleteFunc(plan.Submit, func(d launch.Demand) bool { return d.Sweep == sweep && !d.More })
 	}
 	plan.Submit = k.limitProbes(ctx, demands, plan.Submit)
-	k.spareConnected(ctx, plan.Cancel)
+	k.keepConnectedJobs(ctx, plan.Cancel)
 	jobs, err = k.cancel(ctx, jobs, plan.Cancel)
 	if err != nil {
 		failure = err
@@ -240,29 +240,29 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 	}
 	maps.DeleteFunc(k.Failures, func(sweep, _ string) bool { return !waits(sweep) })
 	for _, d := range demands {
-		if s := k.status(d, jobs, refused[d.Need]); s.Text != "" && !status[d.Sweep].Notable {
+		if s := k.demandStatus(d, jobs, refused[d.Need]); s.Text != "" && !status[d.Sweep].Notable {
 			status[d.Sweep] = s
 		}
 	}
 	for _, j := range jobs {
 		if j.State == launch.Stuck && !j.Present {
-			k.sayOnce("warning: jobs cannot start%s", because(j.Reason))
+			k.printOnce("warning: jobs cannot start%s", reasonSuffix(j.Reason))
 		} else if j.State == launch.Waiting && j.Reason != "" {
-			k.sayOnce("jobs are waiting%s", because(j.Reason))
+			k.printOnce("jobs are waiting%s", reasonSuffix(j.Reason))
 		}
 	}
 	return status, failure
 }
 
-// spareConnected removes the jobs whose worker has connected during this pass. Such a job looks unneeded, because it has just taken the
+// keepConnectedJobs removes the jobs whose worker has connected during this pass. Such a job looks unneeded, because it has just taken the
 // last waiting trial.
-func (k *Autoscaler) spareConnected(ctx context.Context, causes map[string]launch.Cause) {
+func (k *Autoscaler) keepConnectedJobs(ctx context.Context, causes map[string]launch.Cause) {
 	if len(causes) == 0 {
 		return
 	}
-	workers, err := k.cl.Workers(ctx)
+	workers, err := k.client.Workers(ctx)
 	maps.DeleteFunc(causes, func(id string, _ launch.Cause) bool {
-		return err != nil || slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return presentAs(w, id) })
+		return err != nil || slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return isWorkerOfJob(w, id) })
 	})
 }
 
@@ -279,7 +279,7 @@ func (k *Autoscaler) cancel(ctx context.Context, jobs []launch.Observed, causes 
 			result = k.queue.Result(ctx, j.ID) // canceling may delete the job's output
 		}
 		if err := k.queue.Cancel(ctx, j.ID); err != nil {
-			k.sayOnce("warning: cannot cancel job %s, although %s: %s", j.ID, cause, k.options.Message(err))
+			k.printOnce("warning: cannot cancel job %s, although %s: %s", j.ID, cause, k.options.Message(err))
 			left = append(left, j)
 			continue
 		}
@@ -289,7 +289,7 @@ func (k *Autoscaler) cancel(ctx context.Context, jobs []launch.Observed, causes 
 		if cause != launch.WorkerExited && cause != launch.WorkerLost {
 			continue
 		}
-		if err := k.ended(ctx, j.ID, job, result); err != nil {
+		if err := k.recordJobEnd(ctx, j.ID, job, result); err != nil {
 			failure = err
 		}
 	}
@@ -309,7 +309,7 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.Observed, missing
 			id, err = k.queue.Submit(ctx, d.Need, token.Join)
 		}
 		if err != nil {
-			k.revoke(ctx, token.ID)
+			k.revokeToken(ctx, token.ID)
 			refused[d.Need], last = err, fmt.Errorf("cannot start a worker for %s: %w", d.Sweep, err)
 			continue
 		}
@@ -317,7 +317,7 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.Observed, missing
 		k.recordToken(token.ID, id)
 		jobs = append(jobs, launch.Observed{Job: launch.Job{ID: id, Need: d.Need, State: launch.Waiting}})
 		if k.options.Note("job %s is queued for %s", id, d.Sweep); d.Note != "" {
-			k.sayOnce("%s: %s", d.Sweep, d.Note)
+			k.printOnce("%s: %s", d.Sweep, d.Note)
 		}
 		if d.MayUseGPU && !k.options.OwnGPUs && !slices.Contains(k.NoGPU, d.Sweep) {
 			k.NoGPU = appendRecent(k.NoGPU, d.Sweep)
@@ -330,8 +330,8 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.Observed, missing
 // appendRecent appends to a list that keeps only its latest elements.
 func appendRecent(list []string, s string) []string { return append(list[max(0, len(list)-100):], s) }
 
-// because formats a scheduler's reason as the end of a sentence.
-func because(reason string) string {
+// reasonSuffix formats a scheduler's reason as the end of a sentence.
+func reasonSuffix(reason string) string {
 	if reason == "" {
 		return ""
 	}

@@ -20,7 +20,7 @@ import (
 // Demands returns the workers that waiting trials need, the highest priority first. unmet explains, by name, the sweeps that no job can
 // serve.
 func Demands(
-	ctx context.Context, cl Coordinator, queue launch.Queue, slots int, labels map[string]string, ranOut []string,
+	ctx context.Context, cl Coordinator, queue launch.Queue, slots int, labels map[string]string, oomJobs []string,
 ) (list []launch.Demand, unmet map[string]string, err error) {
 	all, err := cl.Sweeps(ctx)
 	if err != nil {
@@ -48,8 +48,8 @@ func Demands(
 		if full.Total < 0 {
 			left = math.MaxInt32
 		}
-		if most := int64(s.MaxConcurrent); most > 0 {
-			left = min(left, most-full.Begun)
+		if limit := int64(s.MaxConcurrent); limit > 0 {
+			left = min(left, limit-full.Begun)
 		}
 		if machines := int64(s.Resources.Machines); machines > 1 && left > 0 {
 			left = machines * max(left, int64(slots)) // a worker takes part in a trial once
@@ -63,7 +63,7 @@ func Demands(
 		}
 		d := launch.Demand{Need: needOf(s, full.Largest, slots), Waiting: left, Sweep: full.Name, MayUseGPU: !s.Needs().WantsGPU() && !s.Needs().NoGPU}
 		if full.Counts.Retrying > 0 {
-			larger, err := outgrown(ctx, cl, queue, d, ranOut)
+			larger, err := demandsAfterOOM(ctx, cl, queue, d, oomJobs)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -79,14 +79,14 @@ func Demands(
 	return list, unmet, nil
 }
 
-// outgrown returns the part of a sweep's demand that needs more memory: its trials that wait for another attempt since they ran out of it.
-// ranOut are jobs that the cluster ended for lack of memory, with the worker. Their trials count as lost.
-func outgrown(ctx context.Context, cl Coordinator, queue launch.Queue, all launch.Demand, ranOut []string) (list []launch.Demand, err error) {
+// demandsAfterOOM returns the part of a sweep's demand that needs more memory: its trials that wait for another attempt since they ran out of it.
+// oomJobs are jobs that the cluster ended for lack of memory, with the worker. Their trials count as lost.
+func demandsAfterOOM(ctx context.Context, cl Coordinator, queue launch.Queue, all launch.Demand, oomJobs []string) (list []launch.Demand, err error) {
 	largest := sync.OnceValue(func() int64 { return queue.Largest(ctx) })
 	left := all.Waiting
 	_, _, err = cl.QueryTrials(ctx, all.Sweep, `state == "pending" && class in ["oom", "lost"]`, "", 0, func(t *sweeps.Trial) bool {
 		inJob := func(id string) bool { return strings.HasSuffix(t.WorkerName, "-"+id) }
-		isLostOtherwise := t.Outcome.Class == sweeps.ClassLost && !slices.ContainsFunc(ranOut, inJob)
+		isLostOtherwise := t.Outcome.Class == sweeps.ClassLost && !slices.ContainsFunc(oomJobs, inJob)
 		if exec.OfGPU(t.Outcome.Message) || isLostOtherwise {
 			return true
 		}

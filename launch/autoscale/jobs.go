@@ -24,15 +24,15 @@ type jobState struct {
 	foreign     bool
 }
 
-// observe matches the queue's jobs with the coordinator's workers, and updates the jobs' histories.
-func (k *Autoscaler) observe(listed []launch.Job, workers []sweeps.WorkerStatus) (jobs []launch.Observed) {
+// observeJobs matches the queue's jobs with the coordinator's workers, and updates the jobs' histories.
+func (k *Autoscaler) observeJobs(listed []launch.Job, workers []sweeps.WorkerStatus) (jobs []launch.Observed) {
 	now := k.options.Now()
 	for _, j := range listed {
 		job := k.Jobs[j.ID]
 		if job == nil {
 			// A job with other options that appears while this launcher runs is from a second launcher. If each replaced the other's
 			// jobs, none would ever start.
-			job = &jobState{foreign: !k.listed.IsZero() && j.Template != k.queue.Template()}
+			job = &jobState{foreign: !k.lastListTime.IsZero() && j.Template != k.queue.Template()}
 			k.Jobs[j.ID] = job
 		}
 		if job.Canceled {
@@ -40,13 +40,13 @@ func (k *Autoscaler) observe(listed []launch.Job, workers []sweeps.WorkerStatus)
 		}
 		o := launch.Observed{Job: j, Foreign: job.foreign}
 		for _, w := range workers {
-			if presentAs(w, j.ID) {
+			if isWorkerOfJob(w, j.ID) {
 				o.Present, o.Busy = true, o.Busy || w.Running > 0
 			}
 		}
 		job.Met = job.Met || o.Present
 		if o.Busy {
-			k.worked(job)
+			k.markBusy(job)
 		}
 		switch {
 		case o.Present || j.State != launch.Running:
@@ -59,17 +59,17 @@ func (k *Autoscaler) observe(listed []launch.Job, workers []sweeps.WorkerStatus)
 		o.Met = job.Met
 		jobs = append(jobs, o)
 	}
-	k.listed = now
+	k.lastListTime = now
 	return jobs
 }
 
-// presentAs reports whether w is the worker of a job, and is connected or still has a lease on trials.
-func presentAs(w sweeps.WorkerStatus, job string) bool {
+// isWorkerOfJob reports whether w is the worker of a job, and is connected or still has a lease on trials.
+func isWorkerOfJob(w sweeps.WorkerStatus, job string) bool {
 	return strings.HasSuffix(w.Name, "-"+job) && (w.Connected || w.Running > 0)
 }
 
-// worked records that the worker of a job has had a trial.
-func (k *Autoscaler) worked(job *jobState) {
+// markBusy records that the worker of a job has had a trial.
+func (k *Autoscaler) markBusy(job *jobState) {
 	if !job.Busy {
 		delete(k.Failures, job.Sweep)
 	}
@@ -78,8 +78,8 @@ func (k *Autoscaler) worked(job *jobState) {
 	k.Failed = 0
 }
 
-// reap forgets the jobs that the queue no longer lists, and returns the last failure among them.
-func (k *Autoscaler) reap(ctx context.Context, listed []launch.Job, workers []sweeps.WorkerStatus) (last error) {
+// reapEndedJobs forgets the jobs that the queue no longer lists, and returns the last failure among them.
+func (k *Autoscaler) reapEndedJobs(ctx context.Context, listed []launch.Job, workers []sweeps.WorkerStatus) (last error) {
 	for _, id := range slices.Sorted(maps.Keys(k.Jobs)) {
 		if slices.ContainsFunc(listed, func(j launch.Job) bool { return j.ID == id }) {
 			continue
@@ -89,7 +89,7 @@ func (k *Autoscaler) reap(ctx context.Context, listed []launch.Job, workers []sw
 		if delete(k.Jobs, id); job.Canceled || job.foreign {
 			continue
 		}
-		if err := k.ended(ctx, id, job, k.queue.Result(ctx, id)); err != nil {
+		if err := k.recordJobEnd(ctx, id, job, k.queue.Result(ctx, id)); err != nil {
 			last = err
 		}
 	}
@@ -99,17 +99,17 @@ func (k *Autoscaler) reap(ctx context.Context, listed []launch.Job, workers []sw
 // warnOfKilled says where checkpoints may remain if a job has ended before its worker could hand back its trials.
 func (k *Autoscaler) warnOfKilled(id string, workers []sweeps.WorkerStatus) {
 	for _, w := range workers {
-		if presentAs(w, id) && !w.Connected {
+		if isWorkerOfJob(w, id) && !w.Connected {
 			k.options.Note("warning: job %s was killed before its trials could upload their latest checkpoints\n"+
 				"hint: they stay in the job's temporary directory on %s; unless the scheduler erases it, the next job there uploads them", id, cmp.Or(w.Labels["host"], "its node"))
 		}
 	}
 }
 
-// ended accounts for the end of a job. It returns an error if the job failed before its worker connected, or if its worker got no trial.
-func (k *Autoscaler) ended(ctx context.Context, id string, job *jobState, result launch.Result) (err error) {
+// recordJobEnd accounts for the end of a job. It returns an error if the job failed before its worker connected, or if its worker got no trial.
+func (k *Autoscaler) recordJobEnd(ctx context.Context, id string, job *jobState, result launch.Result) (err error) {
 	if job.Busy || k.hadTrial(ctx, id, job.Sweep) {
-		k.worked(job)
+		k.markBusy(job)
 	}
 	job.Met = job.Met || result.Connected
 	if result.OutOfMemory {
@@ -117,11 +117,11 @@ func (k *Autoscaler) ended(ctx context.Context, id string, job *jobState, result
 	}
 	switch {
 	case job.Met && result.Failed && !result.Forgotten:
-		k.options.Note("job %s has failed%s", id, because(result.Message))
-	case job.Met && !job.Busy && k.waitsIn(ctx, job.Sweep): // its replacement would be of no use either
+		k.options.Note("job %s has failed%s", id, reasonSuffix(result.Message))
+	case job.Met && !job.Busy && k.hasOnlyWaitingTrials(ctx, job.Sweep): // its replacement would be of no use either
 		err = fmt.Errorf("the worker of job %s got no trial of %s\nhint: `swath explain %[2]s/0` shows why; to request another machine, pass options after --, as in -- --gres=gpu:h100:1", id, job.Sweep)
 	case job.Met || !result.Failed:
-		k.options.Note("job %s has ended%s", id, because(result.Remark))
+		k.options.Note("job %s has ended%s", id, reasonSuffix(result.Remark))
 	case result.Message == "":
 		err = fmt.Errorf("job %s ended before its worker was ready, and left no output", id)
 	default:
@@ -134,12 +134,12 @@ func (k *Autoscaler) ended(ctx context.Context, id string, job *jobState, result
 	return err
 }
 
-// waitsIn reports whether trials of a sweep are waiting for a worker, and none is running.
-func (k *Autoscaler) waitsIn(ctx context.Context, sweep string) bool {
+// hasOnlyWaitingTrials reports whether trials of a sweep are waiting for a worker, and none is running.
+func (k *Autoscaler) hasOnlyWaitingTrials(ctx context.Context, sweep string) bool {
 	if sweep == "" {
 		return false
 	}
-	st, err := k.cl.Sweep(ctx, sweep)
+	st, err := k.client.Sweep(ctx, sweep)
 	return err == nil && st.State == sweeps.SweepRunning && st.Counts.Running+st.Counts.Retrying == 0
 }
 
@@ -149,7 +149,7 @@ func (k *Autoscaler) hadTrial(ctx context.Context, id, sweep string) (had bool) 
 		return false
 	}
 	// After an error, nothing is known about the job.
-	_, _, _ = k.cl.QueryTrials(ctx, sweep, fmt.Sprintf("worker endsWith %q", "-"+id), "", 1, func(*sweeps.Trial) bool {
+	_, _, _ = k.client.QueryTrials(ctx, sweep, fmt.Sprintf("worker endsWith %q", "-"+id), "", 1, func(*sweeps.Trial) bool {
 		had = true
 		return false
 	})

@@ -26,11 +26,11 @@ type probe struct {
 
 // limitProbes removes the jobs from submit that would come too soon for such sweeps.
 func (k *Autoscaler) limitProbes(ctx context.Context, demands, submit []launch.Demand) []launch.Demand {
-	maps.DeleteFunc(k.Probes, func(sweep string, _ probe) bool { return k.stalled(ctx, sweep) == nil })
+	maps.DeleteFunc(k.Probes, func(sweep string, _ probe) bool { return k.statusIfStalled(ctx, sweep) == nil })
 	stalled := map[string]bool{}
 	for _, d := range submit {
 		if _, known := stalled[d.Sweep]; !known {
-			st := k.stalled(ctx, d.Sweep)
+			st := k.statusIfStalled(ctx, d.Sweep)
 			stalled[d.Sweep] = st != nil && !slices.ContainsFunc(demands, func(all launch.Demand) bool { // new trials need no checkpoint
 				return all.Sweep == d.Sweep && all.Waiting > st.Counts.Retrying
 			})
@@ -51,9 +51,9 @@ func (k *Autoscaler) limitProbes(ctx context.Context, demands, submit []launch.D
 	})
 }
 
-// stalled returns the status of a sweep if its trials wait for their checkpoints and none of them trains; otherwise nil.
-func (k *Autoscaler) stalled(ctx context.Context, sweep string) *sweeps.SweepStatus {
-	st, err := k.cl.Sweep(ctx, sweep)
+// statusIfStalled returns the status of a sweep if its trials wait for their checkpoints and none of them trains; otherwise nil.
+func (k *Autoscaler) statusIfStalled(ctx context.Context, sweep string) *sweeps.SweepStatus {
+	st, err := k.client.Sweep(ctx, sweep)
 	if err != nil || st.State != sweeps.SweepRunning || !st.AllWarnings.Has(sweeps.WarnUnrestored) ||
 		slices.ContainsFunc(st.Running, func(t *sweeps.Trial) bool { return !t.Started.IsZero() }) {
 		return nil

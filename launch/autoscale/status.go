@@ -11,8 +11,8 @@ import (
 	"swath/sweeps"
 )
 
-// status explains why the trials of a demand have no worker yet. refused is the scheduler's answer to a job for them, if it was an error.
-func (k *Autoscaler) status(d launch.Demand, jobs []launch.Observed, refused error) sweeps.LaunchStatus {
+// demandStatus explains why the trials of a demand have no worker yet. refused is the scheduler's answer to a job for them, if it was an error.
+func (k *Autoscaler) demandStatus(d launch.Demand, jobs []launch.Observed, refused error) sweeps.LaunchStatus {
 	count, reason := map[launch.State]int{}, map[launch.State]string{}
 	for _, j := range jobs {
 		if j.Need != d.Need || j.Present {
@@ -28,13 +28,13 @@ func (k *Autoscaler) status(d launch.Demand, jobs []launch.Observed, refused err
 		if count[s] == 1 {
 			text = fmt.Sprintf("1 %s job %s", k.options.Kind, one)
 		}
-		return sweeps.LaunchStatus{Text: text + because(reason[s]), Notable: s == launch.Stuck || reason[s] != ""}
+		return sweeps.LaunchStatus{Text: text + reasonSuffix(reason[s]), Notable: s == launch.Stuck || reason[s] != ""}
 	}
 	switch {
 	case refused != nil && k.options.InCoordinator:
-		return k.problem("cannot submit a job", fmt.Errorf("%w\nhint: change the resources in the sweep file, or repeat swath up with --launch slurm and other options after --", refused))
+		return k.errorStatus("cannot submit a job", fmt.Errorf("%w\nhint: change the resources in the sweep file, or repeat swath up with --launch slurm and other options after --", refused))
 	case refused != nil:
-		return k.problem("cannot submit a job", refused)
+		return k.errorStatus("cannot submit a job", refused)
 	case count[launch.Stuck] > 0:
 		return describe(launch.Stuck, "cannot start", "cannot start")
 	case k.Failures[d.Sweep] != "":
@@ -51,13 +51,13 @@ func (k *Autoscaler) status(d launch.Demand, jobs []launch.Observed, refused err
 	return sweeps.LaunchStatus{}
 }
 
-// problem describes an error of the launcher itself.
-func (k *Autoscaler) problem(what string, err error) sweeps.LaunchStatus {
+// errorStatus describes an error of the launcher itself.
+func (k *Autoscaler) errorStatus(what string, err error) sweeps.LaunchStatus {
 	return sweeps.LaunchStatus{Text: fmt.Sprintf("the %s launcher %s: %s", k.options.Kind, what, k.options.Message(err)), Notable: true}
 }
 
-// report replaces the launcher's report at the coordinator, because researchers do not see the launcher's output.
-func (k *Autoscaler) report(ctx context.Context, status map[string]sweeps.LaunchStatus, life time.Duration) {
+// sendReport replaces the launcher's report at the coordinator, because researchers do not see the launcher's output.
+func (k *Autoscaler) sendReport(ctx context.Context, status map[string]sweeps.LaunchStatus, life time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	if k.options.InCoordinator {
@@ -68,9 +68,9 @@ func (k *Autoscaler) report(ctx context.Context, status map[string]sweeps.Launch
 			status[sweep] = s
 		}
 	}
-	err := k.cl.ReportLauncher(ctx, sweeps.LauncherReport{Launcher: k.options.Kind + "-" + k.options.Name, Sweeps: status, Life: life})
+	err := k.client.ReportLauncher(ctx, sweeps.LauncherReport{Launcher: k.options.Kind + "-" + k.options.Name, Sweeps: status, Life: life})
 	// Launching works without reports, and other errors also occur in the next pass.
 	if errors.Is(err, errors.ErrUnsupported) && len(status) > 0 {
-		k.sayOnce("the coordinator is older than this launcher, so the status of a sweep does not show why its jobs are waiting")
+		k.printOnce("the coordinator is older than this launcher, so the status of a sweep does not show why its jobs are waiting")
 	}
 }

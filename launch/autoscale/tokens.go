@@ -39,24 +39,24 @@ func (k *Autoscaler) recordedTokens() map[string]string {
 	return jobs
 }
 
-// revokeSpent revokes the tokens that their jobs no longer need.
-func (k *Autoscaler) revokeSpent(ctx context.Context, jobs map[string]string) {
+// revokeUnneededTokens revokes the tokens that their jobs no longer need.
+func (k *Autoscaler) revokeUnneededTokens(ctx context.Context, jobs map[string]string) {
 	for token, id := range jobs {
-		if job := k.Jobs[id]; (job == nil || job.Met || job.Canceled) && k.revoke(ctx, token) {
+		if job := k.Jobs[id]; (job == nil || job.Met || job.Canceled) && k.revokeToken(ctx, token) {
 			_ = os.Remove(filepath.Join(k.options.TokenDir, token)) // the next pass tries again
 		}
 	}
 }
 
-// revoke invalidates a single-use token, and reports whether it is gone. The worker that joined with it stays authenticated.
-func (k *Autoscaler) revoke(ctx context.Context, id string) bool {
+// revokeToken invalidates a single-use token, and reports whether it is gone. The worker that joined with it stays authenticated.
+func (k *Autoscaler) revokeToken(ctx context.Context, id string) bool {
 	if id == "" {
 		return true
 	}
-	_, _, err := k.cl.Revoke(ctx, id)
+	_, _, err := k.client.Revoke(ctx, id)
 	if err == nil || errors.Is(err, sweeps.ErrNotFound) {
 		return true
 	}
-	k.sayOnce("warning: cannot revoke the token %s: %s", id, k.options.Message(err))
+	k.printOnce("warning: cannot revoke the token %s: %s", id, k.options.Message(err))
 	return false
 }

@@ -15,59 +15,59 @@ import (
 // Signs are the facts about a reading that count, each with its weight. There is no other rule. A chance falls by e^weight. The weights
 // were fitted to the outputs of testdata and others.
 const (
-	isAnother    = -2.127 // another name than asked: once in other letters, twice if abbreviated or longer
-	isForeign    = -3.145 // the number belongs to another name
-	isOtherData  = -3.420 // other data than asked
-	isLesserData = -1.394 // if no data is asked: once the test, twice not said, three times the training
-	isPartial    = -1.407 // a bar that is not full
-	isSummary    = 1.642  // called best, final, mean or total
-	isMerged     = 2.101  // of readings that differ by words alone, taken together
+	otherNameWeight   = -2.127 // another name than asked: once in other letters, twice if abbreviated or longer
+	foreignWeight     = -3.145 // the number belongs to another name
+	otherSplitWeight  = -3.420 // other data than asked
+	lesserSplitWeight = -1.394 // if no data is asked: once the test, twice not said, three times the training
+	partialBarWeight  = -1.407 // a bar that is not full
+	summaryWeight     = 1.642  // called best, final, mean or total
+	mergedWeight      = 2.101  // of readings that differ by words alone, taken together
 )
 
-var summaries = []string{"best", "final", "finally", "optimal", "optimum", "result", "mean", "average", "avg", "total", "overall", "all", "whole"}
+var summaryWords = []string{"best", "final", "finally", "optimal", "optimum", "result", "mean", "average", "avg", "total", "overall", "all", "whole"}
 
-// A reading is a candidate, with its best value in each trial.
-type reading struct {
-	key
-	last   bool // the last value counts, not the best one
-	mean   bool // the mean of the values counts
-	grows  bool // in each trial, every value is worse than the previous one or equal to it
-	values []float64
-	bests  []float64 // the best value of each trial, whichever counts
-	winner string    // the trials with the best value; empty if all are equal
-	from   *series
-	chance float64
+// A candidate is a candidate, with its best value in each trial.
+type candidate struct {
+	readingKey
+	last        bool // the last value counts, not the best one
+	mean        bool // the mean of the values counts
+	onlyWorsens bool // in each trial, every value is worse than the previous one or equal to it
+	values      []float64
+	bests       []float64 // the best value of each trial, whichever counts
+	winner      string    // the trials with the best value; empty if all are equal
+	firstSeries *series
+	chance      float64
 }
 
 // weight is the logarithm of how likely the reading is the asked one, up to a constant.
-func (r *reading) weight(asked scrape.Kind) float64 {
-	w := isAnother * float64(r.name)
+func (r *candidate) weight(asked scrape.Kind) float64 {
+	w := otherNameWeight * float64(r.name)
 	for _, sign := range []struct {
 		is     bool
 		weight float64
 	}{
-		{r.foreign, isForeign}, {r.bar, isPartial}, {r.words == anyWords, isMerged}, {asked != 0 && r.data != asked, isOtherData},
-		{r.sums(), isSummary},
+		{r.foreign, foreignWeight}, {r.bar, partialBarWeight}, {r.words == anyWords, mergedWeight}, {asked != 0 && r.data != asked, otherSplitWeight},
+		{r.isSummary(), summaryWeight},
 	} {
 		if sign.is {
 			w += sign.weight
 		}
 	}
 	if asked == 0 {
-		w += isLesserData * worth[r.data]
+		w += lesserSplitWeight * splitRanks[r.data]
 	}
 	return w
 }
 
-// sums reports whether the words say that the number sums others up.
-func (k key) sums() bool {
-	return slices.ContainsFunc(strings.FieldsFunc(k.words, isGap), func(word string) bool { return slices.Contains(summaries, word) })
+// isSummary reports whether the words say that the number sums others up.
+func (k readingKey) isSummary() bool {
+	return slices.ContainsFunc(strings.FieldsFunc(k.words, isGap), func(word string) bool { return slices.Contains(summaryWords, word) })
 }
 
 func isGap(r rune) bool { return r == ' ' || r == '|' || r == '^' }
 
-// with returns the series together with another one of the same trial.
-func (s *series) with(o *series) *series {
+// merge returns the series together with another one of the same trial.
+func (s *series) merge(o *series) *series {
 	if s == nil {
 		return o
 	}
@@ -83,35 +83,35 @@ func (s *series) with(o *series) *series {
 	return &sum
 }
 
-// collect returns the readings of all trials, the plain ones first.
-func collect(trials []*scanner, goal sweeps.Goal) (all []*reading) {
-	groups := map[key][]*series{}
+// collectCandidates returns the readings of all trials, the plain ones first.
+func collectCandidates(trials []*scanner, goal sweeps.Goal) (all []*candidate) {
+	groups := map[readingKey][]*series{}
 	for i, t := range trials {
-		for _, k := range slices.SortedFunc(maps.Keys(t.found), key.compare) {
-			add := func(to key) {
+		for _, k := range slices.SortedFunc(maps.Keys(t.found), readingKey.compare) {
+			add := func(to readingKey) {
 				if groups[to] == nil {
 					groups[to] = make([]*series, len(trials))
 				}
-				groups[to][i] = groups[to][i].with(t.found[k])
+				groups[to][i] = groups[to][i].merge(t.found[k])
 			}
 			add(k)
-			if !k.sums() {
+			if !k.isSummary() {
 				k := k
 				k.words = anyWords
 				add(k)
 			}
 		}
 	}
-	for _, k := range slices.SortedFunc(maps.Keys(groups), key.compare) {
+	for _, k := range slices.SortedFunc(maps.Keys(groups), readingKey.compare) {
 		repeated := k.part != "" && slices.ContainsFunc(trials, func(t *scanner) bool { n, has := t.parts[k.part]; return has && n == "" })
-		r := newReading(groups[k], goal, repeated)
+		r := newCandidate(groups[k], goal, repeated)
 		if r == nil {
 			continue
 		}
-		if k.words == anyWords && slices.ContainsFunc(all, func(o *reading) bool { return slices.EqualFunc(o.values, r.values, equal) }) {
+		if k.words == anyWords && slices.ContainsFunc(all, func(o *candidate) bool { return slices.EqualFunc(o.values, r.values, equalOrBothNaN) }) {
 			continue // it adds nothing
 		}
-		r.key = k
+		r.readingKey = k
 		all = append(all, r)
 	}
 	return all
@@ -121,8 +121,8 @@ func collect(trials []*scanner, goal sweeps.Goal) (all []*reading) {
 const anyWords = "*"
 
 // compare orders readings: the plain ones first.
-func (k key) compare(o key) int {
-	rank := func(k key) (n int) {
+func (k readingKey) compare(o readingKey) int {
+	rank := func(k readingKey) (n int) {
 		for i, is := range []bool{k.bar, k.foreign, k.words == anyWords} {
 			if is {
 				n += 1 << i
@@ -133,16 +133,16 @@ func (k key) compare(o key) int {
 	return cmp.Or(cmp.Compare(rank(k), rank(o)), cmp.Compare(k.slot, o.slot), strings.Compare(k.words, o.words), cmp.Compare(k.data, o.data), cmp.Compare(k.name, o.name), strings.Compare(k.part, o.part))
 }
 
-func equal(a, b float64) bool { return a == b || (a != a && b != b) }
+func equalOrBothNaN(a, b float64) bool { return a == b || (a != a && b != b) }
 
-// newReading returns a reading from its series in each trial; nil if too few trials have one. The best value of a trial counts. Of a
+// newCandidate returns a reading from its series in each trial; nil if too few trials have one. The best value of a trial counts. Of a
 // count that only grows against the goal, and if all trials have the same best value, the last one counts.
 // Of repetitions, such as folds, the mean counts.
-func newReading(of []*series, goal sweeps.Goal, repeated bool) *reading {
-	r := &reading{mean: repeated}
-	have, counts := 0, true
-	r.bests = slices.Repeat([]float64{math.NaN()}, len(of))
-	for i, s := range of {
+func newCandidate(perTrial []*series, goal sweeps.Goal, repeated bool) *candidate {
+	r := &candidate{mean: repeated}
+	present, onlyWorsens := 0, true
+	r.bests = slices.Repeat([]float64{math.NaN()}, len(perTrial))
+	for i, s := range perTrial {
 		if s == nil {
 			continue
 		}
@@ -150,20 +150,20 @@ func newReading(of []*series, goal sweeps.Goal, repeated bool) *reading {
 		if goal == sweeps.Maximize {
 			r.bests[i] = s.max
 		}
-		have++
-		if r.from == nil {
-			r.from = s
+		present++
+		if r.firstSeries == nil {
+			r.firstSeries = s
 		}
 		worsens := (goal == sweeps.Maximize && s.falls) || (goal != sweeps.Maximize && s.rises)
-		counts = counts && s.n > 2 && worsens
+		onlyWorsens = onlyWorsens && s.n > 2 && worsens
 	}
-	if have < len(of) && (have < 2 || 3*have < 2*len(of)) {
+	if present < len(perTrial) && (present < 2 || 3*present < 2*len(perTrial)) {
 		return nil
 	}
-	r.grows = counts && r.from.min < r.from.max
-	for r.last = counts; ; r.last = true {
+	r.onlyWorsens = onlyWorsens && r.firstSeries.min < r.firstSeries.max
+	for r.last = onlyWorsens; ; r.last = true {
 		r.values = r.values[:0]
-		for i, s := range of {
+		for i, s := range perTrial {
 			switch {
 			case s != nil && r.mean:
 				r.values = append(r.values, s.sum/float64(s.n))
@@ -173,15 +173,15 @@ func newReading(of []*series, goal sweeps.Goal, repeated bool) *reading {
 				r.values = append(r.values, r.bests[i])
 			}
 		}
-		r.winner = winners(r.values, goal)
+		r.winner = winnerIndices(r.values, goal)
 		if r.winner != "" || r.last || r.mean {
 			return r
 		}
 	}
 }
 
-// winners returns the indices of the best values, as the runes of a text; empty if all values are equal.
-func winners(values []float64, goal sweeps.Goal) string {
+// winnerIndices returns the indices of the best values, as the runes of a text; empty if all values are equal.
+func winnerIndices(values []float64, goal sweeps.Goal) string {
 	best := math.NaN()
 	out := []rune(nil)
 	all := 0
@@ -206,11 +206,11 @@ func winners(values []float64, goal sweeps.Goal) string {
 type outcome struct {
 	winner string
 	chance float64
-	best   *reading
+	best   *candidate
 }
 
-// decide weighs the readings. The likeliest winner comes first.
-func decide(all []*reading, asked scrape.Kind) (out []*outcome) {
+// rankOutcomes weighs the readings. The likeliest winner comes first.
+func rankOutcomes(all []*candidate, asked scrape.Kind) (out []*outcome) {
 	sum := 0.0
 	for _, r := range all {
 		r.chance = math.Exp(r.weight(asked))
@@ -267,7 +267,7 @@ func Candidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Readin
 	if list := findCandidates(metric, goal, trials, false); len(list) > 0 && !averagesEpochs(list[0], trials[0]) {
 		return list
 	}
-	return lastOrBest(metric, goal, trials)
+	return lastAndBestCandidates(metric, goal, trials)
 }
 
 // InputCandidates is [Candidates] for an input of an expression. Two values of a table or a document that have the same best trial can
@@ -277,7 +277,7 @@ func InputCandidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.R
 }
 
 func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue bool) (list []sweeps.Reading) {
-	const most = 3
+	const maxCandidates = 3
 	trials = slices.DeleteFunc(slices.Clone(trials), Trial.hidesResult)
 	if len(trials) == 0 {
 		return nil
@@ -288,63 +288,63 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 		t.Text, recorded[i] = strings.ReplaceAll(string(scrape.PlainText([]byte(t.Text))), "\r", "\n"), t.Recorded
 		t.Text = scrape.WithoutSanityCheck(scrape.WithBarsEnded(t.Text))
 	}
-	has := slices.ContainsFunc(recorded, func(v float64) bool { return v == v })
-	curve := withoutFinals(metric, goal, trials)
-	isCurve := has && curve.IsCurve()
-	if list, decided := byPath(metric, goal, trials, recorded, byValue); decided {
+	hasRecorded := slices.ContainsFunc(recorded, func(v float64) bool { return v == v })
+	curve := stripFinalValues(metric, goal, trials)
+	isCurve := hasRecorded && curve.IsCurve()
+	if list, decided := candidatesByPath(metric, goal, trials, recorded, byValue); decided {
 		if len(list) > 0 {
 			list[0].Curve = isCurve && !byValue && list[0].Recorded
 		}
 		return list
 	}
-	now := winners(recorded, goal)
-	var all []*reading
+	recordedWinner := winnerIndices(recorded, goal)
+	var all []*candidate
 	asked := scrape.Kind(0) // of data
 	// look finds the readings of a name. What is equal in all trials says nothing, unless it is recorded.
-	look := func(name string, nameless bool) (printed bool) {
-		scans := scan(name, trials, nameless)
+	search := func(name string, nameless bool) (printed bool) {
+		scans := scanTrials(name, trials, nameless)
 		if isCurve && curve.Values > 1 {
-			dropAsides(metric, scans, curve)
+			dropNonRivals(metric, scans, curve)
 		}
-		all, asked = collect(scans, goal), scans[0].data
+		all, asked = collectCandidates(scans, goal), scans[0].data
 		// If the metric's own number ties, as a saturated one does, that is no evidence for another name or for its last value.
-		tied := has && now == "" && slices.ContainsFunc(all, func(r *reading) bool { return r.isOwn(recorded) })
-		all = slices.DeleteFunc(all, func(r *reading) bool {
-			isSubset := has && r.isPartOf(recorded)
-			isConstant := r.winner == "" && !(has && now == "" && proportional(r.values, recorded))
-			onlyBreaksTie := tied && (r.foreign || r.name == longer || (r.isOwn(recorded) && !r.grows))
+		tied := hasRecorded && recordedWinner == "" && slices.ContainsFunc(all, func(r *candidate) bool { return r.isRecordedMetric(recorded) })
+		all = slices.DeleteFunc(all, func(r *candidate) bool {
+			isSubset := hasRecorded && r.isPartOf(recorded)
+			isConstant := r.winner == "" && !(hasRecorded && recordedWinner == "" && equalUpToUnit(r.values, recorded))
+			onlyBreaksTie := tied && (r.foreign || r.name == partialName || (r.isRecordedMetric(recorded) && !r.onlyWorsens))
 			return isSubset || isConstant || onlyBreaksTie
 		})
-		return slices.ContainsFunc(scans, func(s *scanner) bool { return s.named })
+		return slices.ContainsFunc(scans, func(s *scanner) bool { return s.sawName })
 	}
-	if !look(metric, false) && !has {
-		for _, part := range parts(metric) {
-			if scan(part, trials[:1], false)[0].named && look(part, false) && len(all) > 0 {
+	if !search(metric, false) && !hasRecorded {
+		for _, part := range subphrases(metric) {
+			if scanTrials(part, trials[:1], false)[0].sawName && search(part, false) && len(all) > 0 {
 				break
 			}
 		}
 	}
-	if !has && len(all) == 0 {
-		look(metric, true)
+	if !hasRecorded && len(all) == 0 {
+		search(metric, true)
 	}
-	outcomes := decide(all, asked)
+	outcomes := rankOutcomes(all, asked)
 	isEven := len(outcomes) > 1 && outcomes[1].chance > 0.99*outcomes[0].chance
 	if len(outcomes) == 0 || (len(outcomes) == 1 && outcomes[0].winner == "") {
 		return nil
 	}
-	hasSameWinner := now != "" && !isEven && strings.Contains(outcomes[0].winner, now[:1])
-	agrees := (has && len(trials) < 2) || hasSameWinner
-	isTotal := outcomes[0].best.isTotal(metric, goal, recorded)
+	hasSameWinner := recordedWinner != "" && !isEven && strings.Contains(outcomes[0].winner, recordedWinner[:1])
+	agrees := (hasRecorded && len(trials) < 2) || hasSameWinner
+	isTotal := outcomes[0].best.isRunningTotal(metric, goal, recorded)
 	if agrees && !isTotal {
 		return nil
 	}
 	for _, o := range outcomes {
 		// Beside a curve, a line that finds more than its candidate would mix training, validation and test scores.
-		if r, values := o.best.show(trials, goal, isCurve); values != nil && len(list) < most {
+		if r, values := o.best.toReading(trials, goal, isCurve); values != nil && len(list) < maxCandidates {
 			r.Chance = o.chance
-			r.Recorded = has && proportional(values, recorded)
-			if r.Recorded && now != "" {
-				r.Value = recorded[[]rune(now)[0]]
+			r.Recorded = hasRecorded && equalUpToUnit(values, recorded)
+			if r.Recorded && recordedWinner != "" {
+				r.Value = recorded[[]rune(recordedWinner)[0]]
 			}
 			list = append(list, r)
 		}
@@ -352,11 +352,11 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 	own := winningReading(trials, recorded, goal)
 	own.Recorded = true
 	switch {
-	case isCurve && !byValue && !isTotal && !outcomes[0].best.mean && now != "":
-		list = withCurveFirst(own, list, most)
-	case !has || slices.ContainsFunc(list, func(r sweeps.Reading) bool { return r.Recorded }):
+	case isCurve && !byValue && !isTotal && !outcomes[0].best.mean && recordedWinner != "":
+		list = withCurveFirst(own, list, maxCandidates)
+	case !hasRecorded || slices.ContainsFunc(list, func(r sweeps.Reading) bool { return r.Recorded }):
 	case len(list) > 0: // it is a choice, too
-		list = append(list[:min(len(list), most-1)], own)
+		list = append(list[:min(len(list), maxCandidates-1)], own)
 	}
 	if len(list) == 1 && list[0].Recorded {
 		return nil
@@ -366,7 +366,7 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 
 // isPartOf reports whether the reading repeats the recorded values, but only some trials print it, like a message about stopping early.
 // It can have another best trial only because the real one is missing.
-func (r *reading) isPartOf(recorded []float64) bool {
+func (r *candidate) isPartOf(recorded []float64) bool {
 	missing := false
 	for i, v := range r.values {
 		if math.IsNaN(v) {
@@ -378,23 +378,23 @@ func (r *reading) isPartOf(recorded []float64) bool {
 	return missing
 }
 
-// isOwn reports whether the reading has the metric's own name, and the recorded values as its best ones.
-func (r *reading) isOwn(recorded []float64) bool {
-	return r.name <= same && !r.foreign && !r.mean && r.slot <= 1 && proportional(r.bests, recorded)
+// isRecordedMetric reports whether the reading has the metric's own name, and the recorded values as its best ones.
+func (r *candidate) isRecordedMetric(recorded []float64) bool {
+	return r.name <= sameWords && !r.foreign && !r.mean && r.slot <= 1 && equalUpToUnit(r.bests, recorded)
 }
 
-// spent are words in the names of what a program uses up.
-var spent = []string{"time", "elapsed", "duration", "runtime", "walltime", "wall", "clock", "seconds", "secs", "cumulative", "evaluations", "evals", "energy"}
+// cumulativeWords are words in the names of what a program uses up.
+var cumulativeWords = []string{"time", "elapsed", "duration", "runtime", "walltime", "wall", "clock", "seconds", "secs", "cumulative", "evaluations", "evals", "energy"}
 
-// isTotal reports whether the reading is a running total, such as the elapsed time, of which other values than the last ones are recorded.
+// isRunningTotal reports whether the reading is a running total, such as the elapsed time, of which other values than the last ones are recorded.
 // The recorded result is then wrong even if it belongs to the right trial.
-func (r *reading) isTotal(metric string, goal sweeps.Goal, recorded []float64) bool {
-	return r.grows && goal != sweeps.Maximize && r.from.min >= 0 && r.from.max >= 2*r.from.min && !proportional(r.values, recorded) &&
-		slices.ContainsFunc(tokens(metric, nil), func(t token) bool { return slices.Contains(spent, t.text) })
+func (r *candidate) isRunningTotal(metric string, goal sweeps.Goal, recorded []float64) bool {
+	return r.onlyWorsens && goal != sweeps.Maximize && r.firstSeries.min >= 0 && r.firstSeries.max >= 2*r.firstSeries.min && !equalUpToUnit(r.values, recorded) &&
+		slices.ContainsFunc(tokenize(metric, nil), func(t token) bool { return slices.Contains(cumulativeWords, t.text) })
 }
 
-// parts returns the parts of a name, the longest first: users may say number of conflicts where a program prints conflicts.
-func parts(name string) (list []string) {
+// subphrases returns the parts of a name, the longest first: users may say number of conflicts where a program prints conflicts.
+func subphrases(name string) (list []string) {
 	words := strings.FieldsFunc(name, func(r rune) bool { return r == ' ' || r == '_' })
 	for n := len(words) - 1; n > 0; n-- {
 		for i := len(words) - n; i >= 0; i-- {
@@ -404,25 +404,25 @@ func parts(name string) (list []string) {
 	return list
 }
 
-// scan finds the readings of each trial.
-func scan(metric string, trials []Trial, nameless bool) (list []*scanner) {
+// scanTrials finds the readings of each trial.
+func scanTrials(metric string, trials []Trial, nameless bool) (list []*scanner) {
 	for _, t := range trials {
 		s := newScanner(metric)
-		s.nameless = nameless
+		s.readsUnnamed = nameless
 		for line := range strings.Lines(t.training) {
-			s.read(strings.TrimRight(line, "\n"))
+			s.readLine(strings.TrimRight(line, "\n"))
 		}
 		list = append(list, s)
 	}
 	return list
 }
 
-// proportional reports whether values are equal but for their unit.
-func proportional(a, b []float64) bool {
+// equalUpToUnit reports whether values are equal but for their unit.
+func equalUpToUnit(a, b []float64) bool {
 	ratio := math.NaN()
 	for i := range a {
 		switch r := a[i] / b[i]; {
-		case equal(a[i], b[i]):
+		case equalOrBothNaN(a[i], b[i]):
 		case ratio != ratio:
 			ratio = r
 		case math.Abs(r/ratio-1) > 1e-6:
@@ -433,16 +433,16 @@ func proportional(a, b []float64) bool {
 	return ratio != ratio || isPowerOfTen
 }
 
-// show returns a reading in display form, with the shortest part of its line that finds its values, and the results that this part gives.
+// toReading returns a reading in display form, with the shortest part of its line that finds its values, and the results that this part gives.
 // Unless exact is set, a part that only finds the same best trial will do. The results are nil if there is none.
-func (r *reading) show(trials []Trial, goal sweeps.Goal, exact bool) (shown sweeps.Reading, values []float64) {
-	for _, read := range r.from.parts() {
-		found := newReading(seriesOf(read, trials), goal, r.mean)
+func (r *candidate) toReading(trials []Trial, goal sweeps.Goal, exact bool) (shown sweeps.Reading, values []float64) {
+	for _, read := range r.firstSeries.lineTemplates() {
+		found := newCandidate(seriesOf(read, trials), goal, r.mean)
 		if found == nil || found.winner != r.winner {
 			continue
 		}
-		isExact := proportional(found.values, r.values) && found.from.n == r.from.n
-		isCloser := values == nil || (proportional(found.values, r.values) && !proportional(values, r.values))
+		isExact := equalUpToUnit(found.values, r.values) && found.firstSeries.n == r.firstSeries.n
+		isCloser := values == nil || (equalUpToUnit(found.values, r.values) && !equalUpToUnit(values, r.values))
 		if !isExact && (exact || !isCloser) {
 			continue
 		}
@@ -468,7 +468,7 @@ func seriesOf(read string, trials []Trial) []*series {
 	found := make([]*series, len(trials))
 	for i, t := range trials {
 		for _, m := range re.FindAllStringSubmatch(t.Text, -1) {
-			if number := tokens(m[1]+m[2], nil); len(number) > 0 {
+			if number := tokenize(m[1]+m[2], nil); len(number) > 0 {
 				if found[i] == nil {
 					found[i] = &series{}
 				}
@@ -479,9 +479,9 @@ func seriesOf(read string, trials []Trial) []*series {
 	return found
 }
 
-// parts returns the parts of a reading's line that have the name and the value, the shortest first, with # for other numbers.
-func (s *series) parts() (list []string) {
-	ts := tokens(s.line, nil)
+// lineTemplates returns the parts of a reading's line that have the name and the value, the shortest first, with # for other numbers.
+func (s *series) lineTemplates() (list []string) {
+	ts := tokenize(s.line, nil)
 	from, to := len(ts), 0
 	for i, t := range ts {
 		if t.start == s.value || (t.start >= s.from && t.end <= s.to) {

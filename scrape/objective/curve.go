@@ -9,12 +9,12 @@ import (
 	"swath/sweeps"
 )
 
-// withoutFinals gives each trial its text without the lines of the metric's final values, which are no candidates. It returns the
+// stripFinalValues gives each trial its text without the lines of the metric's final values, which are no candidates. It returns the
 // source of the longest series.
-func withoutFinals(metric string, goal sweeps.Goal, trials []Trial) (longest scrape.Source) {
+func stripFinalValues(metric string, goal sweeps.Goal, trials []Trial) (longest scrape.Source) {
 	for i := range trials {
 		t := &trials[i]
-		_, sources := read([]string{metric}, goal, *t)
+		_, sources := readBestValues([]string{metric}, goal, *t)
 		source := sources[metric]
 		t.training = t.Text
 		if source.Values > longest.Values {
@@ -30,18 +30,18 @@ func withoutFinals(metric string, goal sweeps.Goal, trials []Trial) (longest scr
 	return longest
 }
 
-// dropAsides removes the numbers that are no rivals of a recorded curve: those that no trial prints more than once, unless they are the only
+// dropNonRivals removes the numbers that are no rivals of a recorded curve: those that no trial prints more than once, unless they are the only
 // validation scores, and any test scores beside a validation curve.
-func dropAsides(metric string, scans []*scanner, curve scrape.Source) {
+func dropNonRivals(metric string, scans []*scanner, curve scrape.Source) {
 	isValidation := slices.Contains([]scrape.Kind{scans[0].data, scrape.Phase(metric), curve.Kind}, scrape.Validation) || curve.Kind == scrape.InValidation
-	repeated := map[key]bool{}
+	repeated := map[readingKey]bool{}
 	for _, s := range scans {
 		for k, values := range s.found {
 			repeated[k] = repeated[k] || values.n > 1
 		}
 	}
 	for _, s := range scans {
-		maps.DeleteFunc(s.found, func(k key, _ *series) bool {
+		maps.DeleteFunc(s.found, func(k readingKey, _ *series) bool {
 			isAside := !repeated[k] && (k.data != scrape.Validation || isValidation)
 			return isAside || (isValidation && k.data == scrape.Test)
 		})
@@ -49,13 +49,13 @@ func dropAsides(metric string, scans []*scanner, curve scrape.Source) {
 }
 
 // withCurveFirst returns the recorded curve, and the candidates that have another best trial.
-func withCurveFirst(curve sweeps.Reading, candidates []sweeps.Reading, most int) []sweeps.Reading {
+func withCurveFirst(curve sweeps.Reading, candidates []sweeps.Reading, limit int) []sweeps.Reading {
 	curve.Curve = true
 	list := []sweeps.Reading{curve}
 	for _, r := range candidates {
 		if r.Recorded || r.Trial == curve.Trial {
 			list[0].Chance += r.Chance
-		} else if len(list) < most {
+		} else if len(list) < limit {
 			list = append(list, r)
 		}
 	}

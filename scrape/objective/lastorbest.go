@@ -19,15 +19,15 @@ var (
 // maxFolds is the length up to which a series without steps may be one of folds. A longer one is a curve.
 const maxFolds = 10
 
-// lastOrBest returns the last and the best values as candidates if the recorded values may not be one curve, so that the best one is luck.
-func lastOrBest(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Reading {
+// lastAndBestCandidates returns the last and the best values as candidates if the recorded values may not be one curve, so that the best one is luck.
+func lastAndBestCandidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Reading {
 	var recorded []float64
 	for _, t := range trials {
 		recorded = append(recorded, t.Recorded)
 	}
 	best := winningReading(trials, recorded, goal)
 	winner := max(0, slices.IndexFunc(trials, func(t Trial) bool { return t.Index == best.Trial }))
-	own, sources := read([]string{metric}, goal, trials[winner])
+	own, sources := readBestValues([]string{metric}, goal, trials[winner])
 	source := sources[metric]
 	line := source.First.Line
 	// Steps below an epoch's title may be counted within that epoch.
@@ -78,7 +78,7 @@ func lastValues(rule scrape.Rule, trials []Trial) []float64 {
 
 // winningReading returns a reading with the best of the trials' values, and with its trial unless all are equal.
 func winningReading(trials []Trial, values []float64, goal sweeps.Goal) sweeps.Reading {
-	if best := []rune(winners(values, goal)); len(best) > 0 {
+	if best := []rune(winnerIndices(values, goal)); len(best) > 0 {
 		return sweeps.Reading{Trial: trials[best[0]].Index, Value: values[best[0]]}
 	}
 	return sweeps.Reading{Trial: -1, Value: values[0]}

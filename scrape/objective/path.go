@@ -9,50 +9,50 @@ import (
 	"swath/sweeps"
 )
 
-// byPath returns the candidates for a metric that is printed in a table or a document, where each value has a name of its own. It
+// candidatesByPath returns the candidates for a metric that is printed in a table or a document, where each value has a name of its own. It
 // reports whether that settles the question. Otherwise, the numbers around the name have to be weighed. If byValue is set, candidates
 // agree only if they have the same values, and otherwise if they have the same best trial.
-func byPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64, byValue bool) (list []sweeps.Reading, decided bool) {
-	has := slices.ContainsFunc(recorded, func(v float64) bool { return !math.IsNaN(v) })
+func candidatesByPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64, byValue bool) (list []sweeps.Reading, decided bool) {
+	hasRecorded := slices.ContainsFunc(recorded, func(v float64) bool { return !math.IsNaN(v) })
 	asked := metric
-	if at := strings.LastIndexAny(metric, "/."); !has && at > 0 {
+	if at := strings.LastIndexAny(metric, "/."); !hasRecorded && at > 0 {
 		asked = metric[at+1:] // the row or the path is wrong, or missing from the output
 	}
 	var names []string
 	for _, t := range trials[:min(len(trials), 3)] { // the trials print the same structure
-		if _, sources := read([]string{asked}, goal, t); len(names) < 2 && sources[asked].Path != nil {
+		if _, sources := readBestValues([]string{asked}, goal, t); len(names) < 2 && sources[asked].Path != nil {
 			names = sources[asked].Names(asked)
 		}
 	}
 	if len(names) == 0 {
 		return nil, false
 	}
-	if len(names) == 1 && has { // a name with a path selects one value, whatever else is printed with its last word
+	if len(names) == 1 && hasRecorded { // a name with a path selects one value, whatever else is printed with its last word
 		return nil, !strings.Contains(trials[0].Text, metric)
 	}
 	columns, ambiguous := make([][]float64, len(names)), make([]bool, len(names))
 	for _, t := range trials {
-		best, sources := read(names, goal, t)
+		best, sources := readBestValues(names, goal, t)
 		for i, name := range names {
 			columns[i], ambiguous[i] = append(columns[i], best[i]), ambiguous[i] || sources[name].Rivals != nil
 		}
 	}
-	now, agree := winners(recorded, goal), has
+	recordedWinner, agree := winnerIndices(recorded, goal), hasRecorded
 	for i, name := range names {
 		values := columns[i]
 		first := slices.IndexFunc(values, func(v float64) bool { return !math.IsNaN(v) })
-		complete := !has || slices.EqualFunc(values, recorded, func(v, r float64) bool { return !math.IsNaN(v) || math.IsNaN(r) })
-		if i == 0 && has && !(complete && proportional(values, recorded)) { // the text lacks a part of the structure, or its labels differ between trials
+		complete := !hasRecorded || slices.EqualFunc(values, recorded, func(v, r float64) bool { return !math.IsNaN(v) || math.IsNaN(r) })
+		if i == 0 && hasRecorded && !(complete && equalUpToUnit(values, recorded)) { // the text lacks a part of the structure, or its labels differ between trials
 			return nil, false
 		}
-		winner := winners(values, goal)
-		isEquivalent := winner == now && (!byValue || slices.EqualFunc(values, columns[0], equal))
+		winner := winnerIndices(values, goal)
+		isEquivalent := winner == recordedWinner && (!byValue || slices.EqualFunc(values, columns[0], equalOrBothNaN))
 		isConstantRival := winner == "" && i > 0
 		agree = agree && (isEquivalent || isConstantRival)
 		if ambiguous[i] || first < 0 {
 			continue
 		}
-		r := sweeps.Reading{Name: name, Trial: -1, Value: values[first], Recorded: has && i == 0}
+		r := sweeps.Reading{Name: name, Trial: -1, Value: values[first], Recorded: hasRecorded && i == 0}
 		if winner != "" {
 			best := []rune(winner)[0]
 			r.Trial, r.Value = trials[best].Index, values[best]
@@ -68,8 +68,8 @@ func byPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64,
 	return list, len(list) > 0
 }
 
-// read returns the best value that each name has in a trial's output, or NaN, and where it is read.
-func read(names []string, goal sweeps.Goal, t Trial) (best []float64, sources map[string]scrape.Source) {
+// readBestValues returns the best value that each name has in a trial's output, or NaN, and where it is read.
+func readBestValues(names []string, goal sweeps.Goal, t Trial) (best []float64, sources map[string]scrape.Source) {
 	rules := make([]scrape.Rule, len(names))
 	for i, name := range names {
 		rules[i] = scrape.Rule{Name: name, Legacy: t.Legacy}

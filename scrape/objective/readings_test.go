@@ -95,7 +95,7 @@ func TestRecordedOutputs(t *testing.T) {
 			trials[i].Restarts = restarts(s.Metric, files[f[0]], files[f[1]])
 		}
 		isRight := func(r sweeps.Reading) bool { return slices.Contains(s.Right, r.Trial) }
-		end, now := "no value", winners(values, goal)
+		end, now := "no value", winnerIndices(values, goal)
 		list := Candidates(s.Metric, goal, trials)
 		if len(list) > 0 && list[0].Curve && list[0].Last { // the winner is still named
 			t.Logf("last or best: %s, right %v: %+v", s.ID, s.Right, list)
@@ -216,7 +216,7 @@ func TestTheQuestionStays(t *testing.T) {
 	}
 }
 
-func TestAnExactNameIsNotInDoubt(t *testing.T) {
+func TestAnExactNameIsNotAmbiguous(t *testing.T) {
 	const headings = "   classes   top1_acc   top5_acc: 100%"
 	for metric, prints := range map[string][2]string{
 		"top1_acc": {headings + " ━━━━ 3/3 1.8it/s 2.0s\n       all      0.653          1", headings + " ━━━━ 3/3 1.5it/s 1.0s\n       all      0.736          1"},

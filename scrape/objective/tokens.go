@@ -18,26 +18,26 @@ type token struct {
 }
 
 var (
-	// index matches the numbers that R prints before its lines, as in [1] 0.105
-	index = lazyregexp.New(`^\[\d+\]`)
-	// inWord matches digits behind a sign that belong to a word, as in top-1 and acc@5.
-	inWord = lazyregexp.New(`^(?:-\d{1,2}(?:[^\d.e]|$)|@\d)`)
+	// rIndex matches the numbers that R prints before its lines, as in [1] 0.105
+	rIndex = lazyregexp.New(`^\[\d+\]`)
+	// numericSuffix matches digits behind a sign that belong to a word, as in top-1 and acc@5.
+	numericSuffix = lazyregexp.New(`^(?:-\d{1,2}(?:[^\d.e]|$)|@\d)`)
 )
 
 func isUnit(r rune) bool { return unicode.IsLetter(r) || r == '/' || r == '%' }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// tokens cuts a line into words and numbers.
-func tokens(s string, into []token) []token {
+// tokenize cuts a line into words and numbers.
+func tokenize(s string, into []token) []token {
 	out := into[:0]
-	for at := len(index().FindString(s)); ; {
+	for at := len(rIndex().FindString(s)); ; {
 		start, end := scrape.NextWord(s, at)
 		if start == end {
 			return out
 		}
 		if !isDigit(s[start]) {
-			for end < len(s) && (s[end] == '-' || s[end] == '@') && inWord().MatchString(s[end:]) {
+			for end < len(s) && (s[end] == '-' || s[end] == '@') && numericSuffix().MatchString(s[end:]) {
 				_, end = scrape.NextWord(s, end)
 			}
 			t := token{text: strings.ToLower(s[start:end]), start: start, end: end}
@@ -73,8 +73,8 @@ func isErrorBar(line string, after token) bool {
 	return strings.HasPrefix(rest, "±") || strings.HasPrefix(rest, "+/-") || strings.HasPrefix(rest, "+-")
 }
 
-// apart reports whether two places of a line are in different cells.
-func apart(line string, from, to int) bool {
+// areInDifferentCells reports whether two places of a line are in different cells.
+func areInDifferentCells(line string, from, to int) bool {
 	between := line[from:max(from, to)]
 	return strings.ContainsAny(between, "|\t│┃") || strings.Contains(between, "  ")
 }

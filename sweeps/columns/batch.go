@@ -84,15 +84,17 @@ type Head struct {
 	// in every trial. The values are then not written again.
 	AsLast bool
 
-	form  form
-	width uint8  // bytes of a value
-	base  uint64 // of ints: added to each value; of floats with width 0: the bits of the one value
-	at    int64  // offset of the values from the beginning of the batch's values
-	size  int64
+	encoding encoding
+	width    uint8  // bytes of a value
+	base     uint64 // of ints: added to each value; of floats with width 0: the bits of the one value
+	offset   int64  // offset of the values from the beginning of the batch's values
+	size     int64
 }
 
 // Constant returns the bits of the number that all trials have in a column of floats. same is false if they may differ.
-func (h *Head) Constant() (bits uint64, same bool) { return h.base, h.form == floats && h.width == 0 }
+func (h *Head) Constant() (bits uint64, same bool) {
+	return h.base, h.encoding == floats && h.width == 0
+}
 
 // FirstValue parses First, the JSON of a parameter's value.
 func (h *Head) FirstValue() any {
@@ -100,25 +102,25 @@ func (h *Head) FirstValue() any {
 	return v
 }
 
-// form is how the values of a column are written.
-type form uint8
+// encoding is how the values of a column are written.
+type encoding uint8
 
 const (
-	codes  form = iota // a dictionary, then for each trial the position of its value in it plus 1
-	floats             // the bits of float64
-	ints               // differences from the base, see packInts
-	texts              // texts of one length, or the end offsets of all texts and then the texts
+	codes  encoding = iota // a dictionary, then for each trial the position of its value in it plus 1
+	floats                 // the bits of float64
+	ints                   // differences from the base, see packInts
+	texts                  // texts of one length, or the end offsets of all texts and then the texts
 )
 
 // Batch has the trials of a range of indices, by column.
 type Batch struct {
-	rows        int
-	first, last int64 // indices
-	heads       []Head
-	places      map[Key]int
-	values      io.ReaderAt
-	at          int64 // offset in values at which the batch's values begin
-	memory      []byte
+	rows         int
+	first, last  int64 // indices
+	heads        []Head
+	headIndex    map[Key]int
+	values       io.ReaderAt
+	valuesOffset int64 // offset in values at which the batch's values begin
+	memory       []byte
 }
 
 // Rows is how many trials the batch has.
@@ -148,7 +150,7 @@ func (b *Batch) Heads() []Head { return b.heads }
 
 // Head returns the head of a column; false if no trial has a value there.
 func (b *Batch) Head(k Key) (Head, bool) {
-	i, ok := b.places[k]
+	i, ok := b.headIndex[k]
 	if !ok {
 		return Head{}, false
 	}
@@ -158,8 +160,8 @@ func (b *Batch) Head(k Key) (Head, bool) {
 // version is the first byte of an encoded batch.
 const version = 1
 
-// errGarbled is the error for bytes that are no valid batch.
-var errGarbled = errors.New("corrupt columns")
+// errCorrupt is the error for bytes that are no valid batch.
+var errCorrupt = errors.New("corrupt columns")
 
 // Open reads a batch that begins at an offset of r. It reads only the heads, and keeps r to read values later.
 func Open(r io.ReaderAt, at int64) (*Batch, error) {
@@ -169,14 +171,14 @@ func Open(r io.ReaderAt, at int64) (*Batch, error) {
 	}
 	size := binary.LittleEndian.Uint32(prefix[1:])
 	if prefix[0] != version || size > 1<<28 {
-		return nil, errGarbled
+		return nil, errCorrupt
 	}
 	head := make([]byte, size)
 	if _, err := r.ReadAt(head, at+int64(len(prefix))); err != nil {
 		return nil, fmt.Errorf("read columns: %w", err)
 	}
-	b := &Batch{values: r, at: at + int64(len(prefix)) + int64(size)}
-	return b, b.decode(head)
+	b := &Batch{values: r, valuesOffset: at + int64(len(prefix)) + int64(size)}
+	return b, b.decodeHeads(head)
 }
 
 // OpenBytes reads a batch from memory, and keeps the slice.
@@ -193,10 +195,10 @@ func (b *Batch) Bytes() ([]byte, error) {
 	if b.memory != nil {
 		return b.memory, nil
 	}
-	p := b.encode(nil)
+	p := b.appendHeads(nil)
 	from := len(p)
 	p = append(p, make([]byte, b.size())...)
-	if _, err := b.values.ReadAt(p[from:], b.at); err != nil {
+	if _, err := b.values.ReadAt(p[from:], b.valuesOffset); err != nil {
 		return nil, fmt.Errorf("read columns: %w", err)
 	}
 	return p, nil
@@ -206,13 +208,13 @@ func (b *Batch) Bytes() ([]byte, error) {
 func (b *Batch) size() int64 {
 	var end int64
 	for i := range b.heads {
-		end = max(end, b.heads[i].at+b.heads[i].size)
+		end = max(end, b.heads[i].offset+b.heads[i].size)
 	}
 	return end
 }
 
-// encode appends the version, the length of the heads, and the heads.
-func (b *Batch) encode(p []byte) []byte {
+// appendHeads appends the version, the length of the heads, and the heads.
+func (b *Batch) appendHeads(p []byte) []byte {
 	p = append(p, version, 0, 0, 0, 0)
 	from := len(p)
 	p = binary.AppendUvarint(p, uint64(b.rows))
@@ -221,7 +223,7 @@ func (b *Batch) encode(p []byte) []byte {
 	p = binary.AppendUvarint(p, uint64(len(b.heads)))
 	for i := range b.heads {
 		h := &b.heads[i]
-		flags := byte(h.form)
+		flags := byte(h.encoding)
 		if h.AsLast {
 			flags |= 1 << 7
 		}
@@ -235,7 +237,7 @@ func (b *Batch) encode(p []byte) []byte {
 		p = binary.AppendUvarint(p, uint64(h.Distinct))
 		p = appendText(p, h.First)
 		p = binary.LittleEndian.AppendUint64(p, h.base)
-		p = binary.AppendUvarint(p, uint64(h.at))
+		p = binary.AppendUvarint(p, uint64(h.offset))
 		p = binary.AppendUvarint(p, uint64(h.size))
 	}
 	binary.LittleEndian.PutUint32(p[from-4:], uint32(len(p)-from))
@@ -246,25 +248,25 @@ func appendText(p []byte, s string) []byte {
 	return append(binary.AppendUvarint(p, uint64(len(s))), s...)
 }
 
-// decode reads what encode wrote after the length.
-func (b *Batch) decode(p []byte) error {
+// decodeHeads reads what encode wrote after the length.
+func (b *Batch) decodeHeads(p []byte) error {
 	d := decoder{p: p}
 	b.rows = int(d.uvarint())
 	b.first = d.varint()
 	b.last = d.varint()
 	n := d.uvarint()
 	if n > uint64(len(p)) || b.rows < 0 || b.rows > 1<<28 {
-		return errGarbled
+		return errCorrupt
 	}
-	b.heads, b.places = make([]Head, n), make(map[Key]int, n)
+	b.heads, b.headIndex = make([]Head, n), make(map[Key]int, n)
 	for i := range b.heads {
 		h := &b.heads[i]
 		fixed := d.bytes(4)
 		if fixed == nil {
-			return errGarbled
+			return errCorrupt
 		}
 		h.Space = Space(fixed[0])
-		h.form = form(fixed[1] & 0x7f)
+		h.encoding = encoding(fixed[1] & 0x7f)
 		h.width = fixed[2]
 		h.Kinds = Kinds(fixed[3])
 		h.AsLast = fixed[1]&(1<<7) != 0
@@ -278,11 +280,11 @@ func (b *Batch) decode(p []byte) error {
 		if base := d.bytes(8); base != nil {
 			h.base = binary.LittleEndian.Uint64(base)
 		}
-		h.at, h.size = int64(d.uvarint()), int64(d.uvarint())
-		if d.failed || h.at < 0 || h.size < 0 || h.size > 1<<32 || h.form > texts || h.Space >= spaces {
-			return errGarbled
+		h.offset, h.size = int64(d.uvarint()), int64(d.uvarint())
+		if d.failed || h.offset < 0 || h.size < 0 || h.size > 1<<32 || h.encoding > texts || h.Space >= spaces {
+			return errCorrupt
 		}
-		b.places[h.Key] = i
+		b.headIndex[h.Key] = i
 	}
 	return nil
 }

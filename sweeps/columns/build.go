@@ -15,9 +15,9 @@ import (
 // zero Builder is ready for use. After Batch it is ready for the next batch.
 type Builder struct {
 	indices []int64
-	fields  []*entry
-	params  []*entry
-	metrics []*metric
+	fields  []*columnBuilder
+	params  []*columnBuilder
+	metrics []*metricBuilder
 	byKey   map[Key]int // positions in params and metrics
 
 	values []byte // memory reused from the previous batch
@@ -53,7 +53,7 @@ func (b *Builder) Row(index int64, id []byte) {
 	if b.fields == nil {
 		b.byKey = map[Key]int{}
 		for _, name := range fieldNames {
-			b.fields = append(b.fields, &entry{key: Key{Field, name}})
+			b.fields = append(b.fields, &columnBuilder{key: Key{Field, name}})
 		}
 	}
 	b.indices = append(b.indices, index)
@@ -110,21 +110,21 @@ const noTime = math.MinInt64
 // Param sets a parameter that is in no group. json is its value as canonical JSON.
 func (b *Builder) Param(name, json []byte) {
 	if b.nextParam >= len(b.params) || b.params[b.nextParam].key.Name != string(name) || b.params[b.nextParam].path != nil {
-		b.nextParam = b.param(string(name), nil)
+		b.nextParam = b.paramIndex(string(name), nil)
 	}
 	b.params[b.nextParam].add(len(b.indices), json)
 	b.nextParam++
 }
 
-func (b *Builder) param(name string, path []string) int {
+func (b *Builder) paramIndex(name string, path []string) int {
 	key := Key{Param, name}
 	i, ok := b.byKey[key]
 	if !ok {
 		i = len(b.params)
 		b.byKey[key] = i
-		e := &entry{key: key, path: path}
+		e := &columnBuilder{key: key, path: path}
 		if path == nil && !strings.ContainsAny(name, `"\`) {
-			e.begin = `"` + name + `":`
+			e.jsonPrefix = `"` + name + `":`
 		}
 		b.params = append(b.params, e)
 	}
@@ -138,14 +138,14 @@ func (b *Builder) Params(p sweeps.Params) {
 		var path []string
 		v, plain := p[leaf.Path]
 		if !plain {
-			path, v = pathOf(p, leaf.Path), leaf.Value
+			path, v = nestedPath(p, leaf.Path), leaf.Value
 		}
-		b.params[b.param(leaf.Path, path)].add(len(b.indices), sweeps.AppendJSON(nil, v))
+		b.params[b.paramIndex(leaf.Path, path)].add(len(b.indices), sweeps.AppendJSON(nil, v))
 	}
 }
 
-// pathOf returns the path of a nested parameter: the names of its groups, then its own name.
-func pathOf(group map[string]any, name string) []string {
+// nestedPath returns the path of a nested parameter: the names of its groups, then its own name.
+func nestedPath(group map[string]any, name string) []string {
 	if _, ok := group[name]; ok {
 		return []string{name}
 	}
@@ -154,7 +154,7 @@ func pathOf(group map[string]any, name string) []string {
 			continue
 		}
 		if inner, ok := group[name[:i]].(map[string]any); ok {
-			if rest := pathOf(inner, name[i+1:]); rest != nil {
+			if rest := nestedPath(inner, name[i+1:]); rest != nil {
 				return append([]string{name[:i]}, rest...)
 			}
 		}
@@ -165,7 +165,7 @@ func pathOf(group map[string]any, name string) []string {
 // Metric gives the trial the summary of a metric.
 func (b *Builder) Metric(name []byte, s *sweeps.Summary) {
 	if b.nextMetric >= len(b.metrics) || b.metrics[b.nextMetric].name != string(name) {
-		b.nextMetric = b.metric(string(name))
+		b.nextMetric = b.metricIndex(string(name))
 	}
 	m := b.metrics[b.nextMetric]
 	b.nextMetric++
@@ -174,16 +174,16 @@ func (b *Builder) Metric(name []byte, s *sweeps.Summary) {
 
 // MetricAt sets the summary of a metric for an earlier trial of the batch, by its row.
 func (b *Builder) MetricAt(row int, name string, s *sweeps.Summary) {
-	b.metrics[b.metric(name)].set(row, s)
+	b.metrics[b.metricIndex(name)].set(row, s)
 }
 
-func (b *Builder) metric(name string) int {
+func (b *Builder) metricIndex(name string) int {
 	key := Key{Last, name}
 	i, ok := b.byKey[key]
 	if !ok {
 		i = len(b.metrics)
 		b.byKey[key] = i
-		b.metrics = append(b.metrics, &metric{name: name})
+		b.metrics = append(b.metrics, &metricBuilder{name: name})
 	}
 	return i
 }
@@ -218,27 +218,27 @@ func (b *Builder) AppendBatch(to []byte) []byte {
 	out := &Batch{rows: rows}
 	values := b.values[:0]
 	put := func(h Head, end int) {
-		h.size = int64(end) - h.at
+		h.size = int64(end) - h.offset
 		out.heads = append(out.heads, h)
 	}
 	if rows > 0 {
 		out.first, out.last = b.indices[0], b.indices[rows-1]
 		h := Head{Key: Key{Field, Index}}
 		if out.last-out.first+1 != int64(rows) { // without gaps, the row gives the index
-			h.form = ints
+			h.encoding = ints
 			values = packInts(&h, values, b.indices, math.MinInt64)
 			put(h, len(values))
 		}
 		for i, e := range b.fields {
-			h := Head{Key: e.key, at: int64(len(values))}
+			h := Head{Key: e.key, offset: int64(len(values))}
 			switch {
 			case i == fieldTrial:
-				h.form = texts
+				h.encoding = texts
 				h.Present = rows
 				h.Distinct = min(rows, 2)
 				values = packTexts(&h, values, e)
 			case i < fieldState:
-				h.form = ints
+				h.encoding = ints
 				e.pad(rows)
 				values = packInts(&h, values, e.numbers, noTime)
 			default:
@@ -254,12 +254,14 @@ func (b *Builder) AppendBatch(to []byte) []byte {
 		// The order is that of the first trials that have the columns. The order in b also depends on earlier
 		// batches.
 		params, metrics := slices.Clone(b.params), slices.Clone(b.metrics)
-		slices.SortFunc(params, func(x, y *entry) int {
-			return cmp.Or(cmp.Compare(x.first(), y.first()), cmp.Compare(x.key.Name, y.key.Name))
+		slices.SortFunc(params, func(x, y *columnBuilder) int {
+			return cmp.Or(cmp.Compare(x.firstRow(), y.firstRow()), cmp.Compare(x.key.Name, y.key.Name))
 		})
-		slices.SortFunc(metrics, func(x, y *metric) int { return cmp.Or(cmp.Compare(x.first(), y.first()), cmp.Compare(x.name, y.name)) })
+		slices.SortFunc(metrics, func(x, y *metricBuilder) int {
+			return cmp.Or(cmp.Compare(x.firstRow(), y.firstRow()), cmp.Compare(x.name, y.name))
+		})
 		for _, e := range params {
-			h := Head{Key: e.key, Path: e.path, at: int64(len(values))}
+			h := Head{Key: e.key, Path: e.path, offset: int64(len(values))}
 			values = packParam(&h, values, e, rows)
 			if h.Present > 0 {
 				put(h, len(values))
@@ -271,7 +273,7 @@ func (b *Builder) AppendBatch(to []byte) []byte {
 	}
 	b.reset()
 	b.values = values
-	to = out.encode(to)
+	to = out.appendHeads(to)
 	return append(slices.Grow(to, len(values)), values...)
 }
 

@@ -33,14 +33,14 @@ const noNumber = 0x7ff8_7377_6174_6821
 // Column reads a column. It returns nil if no trial has a value in the column. reuse may be a column that is no
 // longer needed: its memory is used again.
 func (b *Batch) Column(k Key, reuse *Column) (*Column, error) {
-	i, ok := b.places[k]
+	i, ok := b.headIndex[k]
 	if !ok {
 		return nil, nil
 	}
 	h := b.heads[i]
 	if h.AsLast { // the values are in the column of last values or steps
-		if i, ok = b.places[Key{lastOf(k.Space), k.Name}]; !ok {
-			return nil, errGarbled
+		if i, ok = b.headIndex[Key{lastValueSpace(k.Space), k.Name}]; !ok {
+			return nil, errCorrupt
 		}
 		h = b.heads[i]
 		h.Key = k
@@ -56,44 +56,44 @@ func (b *Batch) Column(k Key, reuse *Column) (*Column, error) {
 	buf = buf[:h.size]
 	*c = Column{Head: h, rows: b.rows, buf: buf, Dictionary: c.Dictionary[:0]}
 	if h.size > 0 {
-		if _, err := b.values.ReadAt(buf, b.at+h.at); err != nil {
+		if _, err := b.values.ReadAt(buf, b.valuesOffset+h.offset); err != nil {
 			return nil, fmt.Errorf("read column %s: %w", k.Name, err)
 		}
 	}
-	return c, c.open(buf)
+	return c, c.splitSections(buf)
 }
 
-// open splits the encoded values into their parts.
-func (c *Column) open(p []byte) error {
+// splitSections splits the encoded values into their parts.
+func (c *Column) splitSections(p []byte) error {
 	switch fixed := c.rows * int(c.width); {
-	case c.form == floats && c.width != 0 && c.width != 8:
-		return errGarbled
-	case c.form == texts && c.width == 0:
+	case c.encoding == floats && c.width != 0 && c.width != 8:
+		return errCorrupt
+	case c.encoding == texts && c.width == 0:
 		if len(p) < 4*c.rows {
-			return errGarbled
+			return errCorrupt
 		}
 		c.ends, c.text = p[:4*c.rows], string(p[4*c.rows:])
 		if c.rows > 0 && int(binary.LittleEndian.Uint32(c.ends[4*(c.rows-1):])) > len(c.text) {
-			return errGarbled
+			return errCorrupt
 		}
 	case len(p) < fixed:
-		return errGarbled
-	case c.form == texts:
+		return errCorrupt
+	case c.encoding == texts:
 		c.text = string(p[:fixed])
-	case c.form == codes:
+	case c.encoding == codes:
 		c.data = p[len(p)-fixed:]
-		return c.dictionary(p[:len(p)-fixed])
+		return c.decodeDictionary(p[:len(p)-fixed])
 	default:
 		c.data = p[:fixed]
 	}
 	return nil
 }
 
-func (c *Column) dictionary(p []byte) error {
+func (c *Column) decodeDictionary(p []byte) error {
 	d := decoder{p: p}
 	n := d.uvarint()
 	if n > uint64(len(p)) {
-		return errGarbled
+		return errCorrupt
 	}
 	for range n {
 		token := d.text()
@@ -108,7 +108,7 @@ func (c *Column) dictionary(p []byte) error {
 		c.Dictionary = append(c.Dictionary, v)
 	}
 	if d.failed {
-		return errGarbled
+		return errCorrupt
 	}
 	return nil
 }
@@ -117,7 +117,7 @@ func (c *Column) dictionary(p []byte) error {
 func parseToken(s string) (any, error) {
 	switch {
 	case s == "":
-		return nil, errGarbled
+		return nil, errCorrupt
 	case s[0] == '"' && strings.IndexByte(s, '\\') < 0 && utf8.ValidString(s) && len(s) >= 2:
 		return s[1 : len(s)-1], nil
 	case s[0] == '-' || (s[0] >= '0' && s[0] <= '9'):
@@ -132,7 +132,7 @@ func parseToken(s string) (any, error) {
 	d.UseNumber()
 	var v any
 	if err := d.Decode(&v); err != nil {
-		return nil, fmt.Errorf("%w: %w", errGarbled, err)
+		return nil, fmt.Errorf("%w: %w", errCorrupt, err)
 	}
 	return sweeps.Canonical(v)
 }
@@ -141,11 +141,11 @@ func parseToken(s string) (any, error) {
 func (c *Column) Rows() int { return c.rows }
 
 // Coded reports whether the values are in the Dictionary.
-func (c *Column) Coded() bool { return c.form == codes }
+func (c *Column) Coded() bool { return c.encoding == codes }
 
 // Numeric reports whether all values are numbers, which Float reads, and whether all are integers, which Int reads.
 func (c *Column) Numeric() (numbers, whole bool) {
-	return c.form == floats || c.form == ints, c.form == ints
+	return c.encoding == floats || c.encoding == ints, c.encoding == ints
 }
 
 // raw reads the encoded number of a trial, which has width bytes.
@@ -178,7 +178,7 @@ func (c *Column) Code(i int) int {
 func (c *Column) Codes(to []uint32) []uint32 {
 	from := len(to)
 	to = slices.Grow(to, c.rows)[:from+c.rows]
-	list, most := to[from:], uint32(len(c.Dictionary))
+	list, maxCode := to[from:], uint32(len(c.Dictionary))
 	if c.width == 1 { // as in most columns
 		for i, raw := range c.data[:len(list)] {
 			list[i] = uint32(raw)
@@ -189,7 +189,7 @@ func (c *Column) Codes(to []uint32) []uint32 {
 		}
 	}
 	for i, code := range list {
-		if code > most { // the file is damaged
+		if code > maxCode { // the file is damaged
 			list[i] = 0
 		}
 	}
@@ -204,7 +204,7 @@ func (c *Column) Int(i int) (v int64, ok bool) {
 
 // Float reads a number of a Numeric column.
 func (c *Column) Float(i int) (v float64, ok bool) {
-	if c.form == ints {
+	if c.encoding == ints {
 		n, ok := c.Int(i)
 		return float64(n), ok
 	}
@@ -233,7 +233,7 @@ func (c *Column) Text(i int) string {
 
 // Has reports whether a trial has a value.
 func (c *Column) Has(i int) bool {
-	switch c.form {
+	switch c.encoding {
 	case codes, ints:
 		return c.raw(i) != 0
 	case floats:
@@ -246,7 +246,7 @@ func (c *Column) Has(i int) bool {
 
 // Value reads a value of any column, in the types of sweeps.Params; nil if the trial has none.
 func (c *Column) Value(i int) any {
-	switch c.form {
+	switch c.encoding {
 	case codes:
 		if code := c.Code(i); code >= 0 {
 			return c.Dictionary[code]
@@ -267,7 +267,7 @@ func (c *Column) Value(i int) any {
 
 // Floats appends the values as numbers. A missing value, or a value that is no number, becomes NaN.
 func (c *Column) Floats(to []float64) []float64 {
-	if c.form == floats && c.width == 8 {
+	if c.encoding == floats && c.width == 8 {
 		to = slices.Grow(to, c.rows)
 		for p := c.data; len(p) >= 8; p = p[8:] {
 			to = append(to, math.Float64frombits(binary.LittleEndian.Uint64(p))) // noNumber is a NaN
@@ -298,7 +298,7 @@ func (c *Column) Floats(to []float64) []float64 {
 	}
 	for i := range c.rows {
 		at := 0
-		if c.form == codes {
+		if c.encoding == codes {
 			at = c.Code(i) + 1
 		}
 		to = append(to, numbers[at])

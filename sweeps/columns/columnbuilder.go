@@ -10,23 +10,23 @@ import (
 	"swath/sweeps"
 )
 
-// entry is a column of strings, of JSON, or of integers, while the batch is built.
-type entry struct {
-	key     Key
-	path    []string
-	begin   string   // the quoted name and the colon before a parameter's value; empty if JSON may spell the name in other ways
-	codes   []uint32 // positions in tokens plus 1; 0 for none
-	tokens  []string
-	shorts  []uint64 // the first tokens as numbers, see shortOf
-	known   map[string]uint32
-	numbers []int64 // the values of a field or parameter that has numbers
-	texts   []byte  // of a field that has a text for each trial, one after the other
-	ends    []uint32
+// columnBuilder is a column of strings, of JSON, or of integers, while the batch is built.
+type columnBuilder struct {
+	key         Key
+	path        []string
+	jsonPrefix  string   // the quoted name and the colon before a parameter's value; empty if JSON may spell the name in other ways
+	codes       []uint32 // positions in tokens plus 1; 0 for none
+	tokens      []string
+	shortTokens []uint64 // the first tokens as numbers, see packShortToken
+	codeByToken map[string]uint32
+	numbers     []int64 // the values of a field or parameter that has numbers
+	texts       []byte  // of a field that has a text for each trial, one after the other
+	ends        []uint32
 
-	// wide is Int or Float once nearly every trial has a different number. Then numbers has the values, and tokens
+	// numericKind is Int or Float once nearly every trial has a different number. Then numbers has the values, and tokens
 	// only the first one. mixed says that not all values are numbers of one kind, so that no further attempt is made.
-	wide  Kinds
-	mixed bool
+	numericKind   Kinds
+	hasMixedKinds bool
 }
 
 // When a parameter has this many distinct values, add decides whether it is wide. At fewTokens it is wide only if
@@ -37,33 +37,33 @@ const (
 )
 
 // add sets the value of the latest trial. rows is the number of trials so far.
-func (e *entry) add(rows int, token []byte) {
-	if e.wide != 0 {
-		if n, ok := numberOf(token, e.wide); ok {
-			e.number(rows, n)
+func (e *columnBuilder) add(rows int, token []byte) {
+	if e.numericKind != 0 {
+		if n, ok := parseNumber(token, e.numericKind); ok {
+			e.setNumber(rows, n)
 			return
 		}
-		e.narrow()
+		e.convertToTokens()
 	}
-	e.set(rows, e.code(token))
+	e.setCode(rows, e.internToken(token))
 	n := len(e.tokens)
 	isMostlyDistinct := (n == wideTokens && rows < 2*n) || (n == fewTokens && rows < n+n/32)
-	if isMostlyDistinct && e.key.Space == Param && !e.mixed {
-		e.widen()
+	if isMostlyDistinct && e.key.Space == Param && !e.hasMixedKinds {
+		e.convertToNumbers()
 	}
 }
 
-// addUsual adds the value at the beginning of p if it is a usual one: a short value that was seen before, or a float
+// addFast adds the value at the beginning of p if it is a usual one: a short value that was seen before, or a float
 // in a wide column. It returns the value's length, or 0 if it added nothing.
-func (e *entry) addUsual(rows int, p []byte) int {
-	if e.wide == Float {
-		f, n := decimal(p)
+func (e *columnBuilder) addFast(rows int, p []byte) int {
+	if e.numericKind == Float {
+		f, n := parseDecimal(p)
 		if n > 0 {
-			e.number(rows, int64(floatBits(f)))
+			e.setNumber(rows, int64(floatBits(f)))
 		}
 		return n
 	}
-	if e.wide != 0 || len(p) < 8 {
+	if e.numericKind != 0 || len(p) < 8 {
 		return 0
 	}
 	const each = 0x0101010101010101
@@ -75,7 +75,7 @@ func (e *entry) addUsual(rows int, p []byte) int {
 	}
 	short := word&(1<<(8*n)-1) | uint64(n)<<56
 	code := 0
-	for i, s := range e.shorts { // no early exit: a mispredicted branch takes more time than the other comparisons
+	for i, s := range e.shortTokens { // no early exit: a mispredicted branch takes more time than the other comparisons
 		if s == short {
 			code = i + 1
 		}
@@ -83,24 +83,24 @@ func (e *entry) addUsual(rows int, p []byte) int {
 	if code == 0 {
 		return 0
 	}
-	e.set(rows, uint32(code))
+	e.setCode(rows, uint32(code))
 	return n
 }
 
-// set sets the code of the latest trial. rows is the number of trials so far.
-func (e *entry) set(rows int, code uint32) {
+// setCode sets the code of the latest trial. rows is the number of trials so far.
+func (e *columnBuilder) setCode(rows int, code uint32) {
 	for len(e.codes) < rows {
 		e.codes = append(e.codes, 0)
 	}
 	e.codes[rows-1] = code
 }
 
-// code returns the position of a token plus 1, and adds a new token. Short tokens are compared first, because most
+// internToken returns the position of a token plus 1, and adds a new token. Short tokens are compared first, because most
 // parameters have few values, and short ones.
-func (e *entry) code(token []byte) uint32 {
-	short := shortOf(token)
+func (e *columnBuilder) internToken(token []byte) uint32 {
+	short := packShortToken(token)
 	if short != 0 {
-		for i, s := range e.shorts {
+		for i, s := range e.shortTokens {
 			if s == short {
 				return uint32(i + 1)
 			}
@@ -108,16 +108,16 @@ func (e *entry) code(token []byte) uint32 {
 	} else if n := len(e.codes); n > 0 && e.codes[n-1] > 0 && e.tokens[e.codes[n-1]-1] == string(token) {
 		return e.codes[n-1]
 	}
-	code := e.known[string(token)]
+	code := e.codeByToken[string(token)]
 	if code == 0 {
-		if e.known == nil {
-			e.known = map[string]uint32{}
+		if e.codeByToken == nil {
+			e.codeByToken = map[string]uint32{}
 		}
 		e.tokens = append(e.tokens, string(token))
 		code = uint32(len(e.tokens))
-		e.known[e.tokens[code-1]] = code
-		if len(e.shorts) < maxShorts {
-			e.shorts = append(e.shorts, short)
+		e.codeByToken[e.tokens[code-1]] = code
+		if len(e.shortTokens) < maxShorts {
+			e.shortTokens = append(e.shortTokens, short)
 		}
 	}
 	return code
@@ -126,8 +126,8 @@ func (e *entry) code(token []byte) uint32 {
 // maxShorts is the number of tokens up to which comparing one after the other is faster than a map.
 const maxShorts = 16
 
-// shortOf packs a token of up to 7 bytes into a number; 0 for a longer one.
-func shortOf(token []byte) uint64 {
+// packShortToken packs a token of up to 7 bytes into a number; 0 for a longer one.
+func packShortToken(token []byte) uint64 {
 	if len(token) > 7 {
 		return 0
 	}
@@ -138,62 +138,62 @@ func shortOf(token []byte) uint64 {
 	return n
 }
 
-// number sets the number of the latest trial. rows is the number of trials so far.
-func (e *entry) number(rows int, n int64) {
+// setNumber sets the number of the latest trial. rows is the number of trials so far.
+func (e *columnBuilder) setNumber(rows int, n int64) {
 	e.pad(rows)
 	e.numbers[rows-1] = n
 }
 
 // pad extends numbers to this many trials. The added trials have no number.
-func (e *entry) pad(rows int) {
+func (e *columnBuilder) pad(rows int) {
 	for len(e.numbers) < rows {
-		e.numbers = append(e.numbers, noneOf(e.wide))
+		e.numbers = append(e.numbers, missingMarker(e.numericKind))
 	}
 }
 
-// noneOf returns the number that marks a trial without a value.
-func noneOf(k Kinds) int64 {
+// missingMarker returns the number that marks a trial without a value.
+func missingMarker(k Kinds) int64 {
 	if k == Float {
 		return noNumber
 	}
 	return noTime
 }
 
-// widen replaces the tokens by numbers, if all of them are numbers of one kind.
-func (e *entry) widen() {
+// convertToNumbers replaces the tokens by numbers, if all of them are numbers of one kind.
+func (e *columnBuilder) convertToNumbers() {
 	kind := kindOf(e.tokens[0])
 	numbers := make([]int64, len(e.tokens))
 	for i, token := range e.tokens {
-		n, ok := numberOf([]byte(token), kind)
+		n, ok := parseNumber([]byte(token), kind)
 		if !ok {
-			e.mixed = true
+			e.hasMixedKinds = true
 			return
 		}
 		numbers[i] = n
 	}
-	e.wide = kind
+	e.numericKind = kind
 	for i, code := range e.codes {
 		if code > 0 {
-			e.number(i+1, numbers[code-1])
+			e.setNumber(i+1, numbers[code-1])
 		}
 	}
 	e.codes = e.codes[:0]
 	e.tokens = e.tokens[:1]
-	e.shorts = e.shorts[:0]
-	clear(e.known)
+	e.shortTokens = e.shortTokens[:0]
+	clear(e.codeByToken)
 }
 
-// narrow replaces the numbers by tokens again, because a value of another kind came.
-func (e *entry) narrow() {
-	numbers, kind := e.numbers, e.wide
+// convertToTokens replaces the numbers by tokens again, because a value of another kind came.
+func (e *columnBuilder) convertToTokens() {
+	numbers, kind := e.numbers, e.numericKind
 	e.codes = e.codes[:0]
 	e.tokens = e.tokens[:0]
-	e.shorts = e.shorts[:0]
+	e.shortTokens = e.shortTokens[:0]
 	e.numbers = nil
-	e.wide = 0
-	e.mixed = true
+	e.numericKind = 0
+	e.hasMixedKinds = true
 	for i, n := range numbers {
-		if n != noneOf(kind) {
+		if n != missingMarker(kind) {
 			var v any = n
 			if kind == Float {
 				v = math.Float64frombits(uint64(n))
@@ -204,28 +204,28 @@ func (e *entry) narrow() {
 	e.numbers = numbers[:0]
 }
 
-// first is the row of the first trial that has a value.
-func (e *entry) first() int {
-	if e.wide != 0 {
-		return slices.IndexFunc(e.numbers, func(n int64) bool { return n != noneOf(e.wide) })
+// firstRow is the row of the first trial that has a value.
+func (e *columnBuilder) firstRow() int {
+	if e.numericKind != 0 {
+		return slices.IndexFunc(e.numbers, func(n int64) bool { return n != missingMarker(e.numericKind) })
 	}
 	return slices.IndexFunc(e.codes, func(code uint32) bool { return code > 0 })
 }
 
 // reset removes the trials and keeps the memory.
-func (e *entry) reset() {
+func (e *columnBuilder) reset() {
 	e.codes = e.codes[:0]
 	e.tokens = e.tokens[:0]
-	e.shorts = e.shorts[:0]
+	e.shortTokens = e.shortTokens[:0]
 	e.numbers = e.numbers[:0]
 	e.texts = e.texts[:0]
 	e.ends = e.ends[:0]
-	e.wide, e.mixed = 0, false
-	clear(e.known)
+	e.numericKind, e.hasMixedKinds = 0, false
+	clear(e.codeByToken)
 }
 
-// numberOf parses the JSON of a number of a kind. It returns an integer itself, and the bits of a float.
-func numberOf(token []byte, kind Kinds) (n int64, ok bool) {
+// parseNumber parses the JSON of a number of a kind. It returns an integer itself, and the bits of a float.
+func parseNumber(token []byte, kind Kinds) (n int64, ok bool) {
 	if kindOf(token) != kind {
 		return 0, false
 	}
@@ -236,7 +236,7 @@ func numberOf(token []byte, kind Kinds) (n int64, ok bool) {
 	if kind != Float {
 		return 0, false
 	}
-	if f, n := decimal(token); n == len(token) {
+	if f, n := parseDecimal(token); n == len(token) {
 		return int64(floatBits(f)), true
 	}
 	f, err := strconv.ParseFloat(string(token), 64)

@@ -12,7 +12,7 @@ import (
 // A number is the one that strconv reads, to the last bit.
 func TestDecimal(t *testing.T) {
 	read := func(token string) (ok bool) {
-		got, n := decimal([]byte(token))
+		got, n := parseDecimal([]byte(token))
 		ok = n == len(token)
 		if want, err := strconv.ParseFloat(token, 64); ok && (err != nil || got != want) {
 			t.Errorf("%s is %v, want %v, error %v", token, got, want, err)

@@ -21,9 +21,9 @@ type Extra struct {
 // Gather makes new batches, of this many rows each, of trials from several batches, in any order. The new batches
 // have the index, the wanted columns, and the columns in more. Gather returns their encodings.
 func Gather(batches []*Batch, places []Place, rows int, wanted func(Key) bool, more ...Extra) ([][]byte, error) {
-	g := gatherer{batches: batches, places: places, order: byBatch(places, len(batches))}
+	g := gatherer{batches: batches, places: places, order: orderByBatch(places, len(batches))}
 	for from := 0; from < len(places); from += rows {
-		g.parts = append(g.parts, part{from: from, to: min(from+rows, len(places)), out: Batch{last: -1}}) // an empty range, because the indices are in a column
+		g.parts = append(g.parts, outputBatch{from: from, to: min(from+rows, len(places)), out: Batch{last: -1}}) // an empty range, because the indices are in a column
 	}
 	var keys []Head
 	width := int64(0) // of a trial, in bytes
@@ -42,36 +42,36 @@ func Gather(batches []*Batch, places []Place, rows int, wanted func(Key) bool, m
 		}
 	}
 	for i := range g.parts {
-		g.parts[i].values = make([]byte, 0, min(width, mostWidth)*int64(g.parts[i].to-g.parts[i].from))
+		g.parts[i].values = make([]byte, 0, min(width, maxReservedWidth)*int64(g.parts[i].to-g.parts[i].from))
 	}
-	if err := g.indices(); err != nil {
+	if err := g.gatherIndices(); err != nil {
 		return nil, err
 	}
 	for _, like := range keys {
-		if err := g.column(Head{Key: like.Key, Path: like.Path}); err != nil {
+		if err := g.gatherColumn(Head{Key: like.Key, Path: like.Path}); err != nil {
 			return nil, err
 		}
 	}
 	for _, x := range more {
-		g.extra(x)
+		g.addExtraColumn(x)
 	}
 	encoded := make([][]byte, len(g.parts))
 	for i := range g.parts {
 		p := &g.parts[i]
 		p.out.rows = p.to - p.from
-		head := p.out.encode(nil)
+		head := p.out.appendHeads(nil)
 		encoded[i] = append(slices.Grow(head, len(p.values)), p.values...)
 		p.values = nil
 	}
 	return encoded, nil
 }
 
-// mostWidth limits the memory that is reserved for each trial, in bytes. A few long texts say little about the other
+// maxReservedWidth limits the memory that is reserved for each trial, in bytes. A few long texts say little about the other
 // trials.
-const mostWidth = 512
+const maxReservedWidth = 512
 
-// byBatch orders places batch by batch, so that each column is read once.
-func byBatch(places []Place, batches int) []uint32 {
+// orderByBatch orders places batch by batch, so that each column is read once.
+func orderByBatch(places []Place, batches int) []uint32 {
 	next := make([]int, batches+1) // the next position in order for the places of each batch
 	for _, p := range places {
 		next[p.Batch+1]++
@@ -87,8 +87,8 @@ func byBatch(places []Place, batches int) []uint32 {
 	return order
 }
 
-// part is a batch while it is gathered: a range of the places.
-type part struct {
+// outputBatch is a batch while it is gathered: a range of the places.
+type outputBatch struct {
 	from, to int
 	out      Batch
 	values   []byte
@@ -99,27 +99,27 @@ type gatherer struct {
 	batches []*Batch
 	places  []Place
 	order   []uint32
-	parts   []part
+	parts   []outputBatch
 	reuse   *Column
 	numbers []int64 // memory reused from the previous column
 }
 
-// put writes a column into every part. pack writes the values of a range of places.
-func (g *gatherer) put(like Head, pack func(h *Head, to []byte, from, end int) []byte) {
+// writeColumn writes a column into every part. pack writes the values of a range of places.
+func (g *gatherer) writeColumn(like Head, pack func(h *Head, to []byte, from, end int) []byte) {
 	for i := range g.parts {
 		p := &g.parts[i]
 		h := like
-		h.at = int64(len(p.values))
+		h.offset = int64(len(p.values))
 		p.values = pack(&h, p.values, p.from, p.to)
 		if h.Present > 0 {
-			h.size = int64(len(p.values)) - h.at
+			h.size = int64(len(p.values)) - h.offset
 			p.out.heads = append(p.out.heads, h)
 		}
 	}
 }
 
-// each visits the trials of the batches that have a column. c is valid only until the next batch.
-func (g *gatherer) each(k Key, begin func(*Column), fn func(at uint32, c *Column, row int)) error {
+// forEachRow visits the trials of the batches that have a column. c is valid only until the next batch.
+func (g *gatherer) forEachRow(k Key, begin func(*Column), fn func(at uint32, c *Column, row int)) error {
 	var c *Column
 	last := -1
 	for _, at := range g.order {
@@ -144,55 +144,55 @@ func (g *gatherer) each(k Key, begin func(*Column), fn func(at uint32, c *Column
 	return nil
 }
 
-func (g *gatherer) indices() error {
+func (g *gatherer) gatherIndices() error {
 	all := make([]int64, len(g.places))
 	for i, p := range g.places {
 		all[i] = g.batches[p.Batch].first + int64(p.Row)
 	}
-	err := g.each(Key{Field, Index}, nil, func(at uint32, c *Column, row int) { all[at], _ = c.Int(row) })
-	g.put(Head{Key: Key{Field, Index}, form: ints}, func(h *Head, to []byte, from, end int) []byte {
+	err := g.forEachRow(Key{Field, Index}, nil, func(at uint32, c *Column, row int) { all[at], _ = c.Int(row) })
+	g.writeColumn(Head{Key: Key{Field, Index}, encoding: ints}, func(h *Head, to []byte, from, end int) []byte {
 		return packInts(h, to, all[from:end], math.MinInt64)
 	})
 	return err
 }
 
-// column gathers a column. The column keeps its form if all batches have the same one.
-func (g *gatherer) column(h Head) error {
+// gatherColumn gathers a column. The column keeps its form if all batches have the same one.
+func (g *gatherer) gatherColumn(h Head) error {
 	same, first := true, true
-	var is form
+	var format encoding
 	for at, last := 0, -1; at < len(g.order); at++ {
 		batch := int(g.places[g.order[at]].Batch)
 		if batch == last {
 			continue
 		}
 		last = batch
-		if i, ok := g.batches[batch].places[h.Key]; ok {
+		if i, ok := g.batches[batch].headIndex[h.Key]; ok {
 			other := g.batches[batch].heads[i]
 			if other.AsLast { // the values are in the column of last values or steps
-				other.form = floats
-				if isStep(h.Space) {
-					other.form = ints
+				other.encoding = floats
+				if hasIntegers(h.Space) {
+					other.encoding = ints
 				}
 			}
-			same = same && (first || other.form == is)
-			is, first = other.form, false
+			same = same && (first || other.encoding == format)
+			format, first = other.encoding, false
 			h.Kinds |= other.Kinds
 		}
 	}
 	switch {
-	case same && (is == floats || is == ints):
-		return g.wide(h, is)
-	case same && is == texts:
-		return g.texts(h)
+	case same && (format == floats || format == ints):
+		return g.gatherNumbers(h, format)
+	case same && format == texts:
+		return g.gatherTexts(h)
 	default:
-		return g.codes(h)
+		return g.gatherCodes(h)
 	}
 }
 
-// wide gathers numbers.
-func (g *gatherer) wide(h Head, is form) error {
+// gatherNumbers gathers numbers.
+func (g *gatherer) gatherNumbers(h Head, format encoding) error {
 	none := int64(noNumber)
-	if is == ints {
+	if format == ints {
 		none = noTime
 	}
 	all := slices.Grow(g.numbers[:0], len(g.places))[:len(g.places)]
@@ -200,8 +200,8 @@ func (g *gatherer) wide(h Head, is form) error {
 	for i := range all {
 		all[i] = none
 	}
-	err := g.each(h.Key, nil, func(at uint32, c *Column, row int) {
-		if is == ints {
+	err := g.forEachRow(h.Key, nil, func(at uint32, c *Column, row int) {
+		if format == ints {
 			if v, ok := c.Int(row); ok {
 				all[at] = v
 			}
@@ -209,20 +209,20 @@ func (g *gatherer) wide(h Head, is form) error {
 			all[at] = int64(floatBits(v))
 		}
 	})
-	g.put(h, func(h *Head, to []byte, from, end int) []byte { return packNumbers(h, to, all[from:end], is) })
+	g.writeColumn(h, func(h *Head, to []byte, from, end int) []byte { return packNumbers(h, to, all[from:end], format) })
 	return err
 }
 
-func (g *gatherer) texts(h Head) error {
+func (g *gatherer) gatherTexts(h Head) error {
 	all := make([]string, len(g.places))
-	err := g.each(h.Key, nil, func(at uint32, c *Column, row int) { all[at] = c.Text(row) })
-	g.put(h, func(h *Head, to []byte, from, end int) []byte {
-		e := &entry{}
+	err := g.forEachRow(h.Key, nil, func(at uint32, c *Column, row int) { all[at] = c.Text(row) })
+	g.writeColumn(h, func(h *Head, to []byte, from, end int) []byte {
+		e := &columnBuilder{}
 		for _, text := range all[from:end] {
 			e.texts = append(e.texts, text...)
 			e.ends = append(e.ends, uint32(len(e.texts)))
 		}
-		h.form = texts
+		h.encoding = texts
 		h.Present = end - from
 		h.Distinct = 2
 		return packTexts(h, to, e)
@@ -230,29 +230,29 @@ func (g *gatherer) texts(h Head) error {
 	return err
 }
 
-func (g *gatherer) codes(h Head) error {
-	e := &entry{codes: make([]uint32, len(g.places)), known: map[string]uint32{}}
-	var stand []uint32 // the codes in e of the batch's codes
-	err := g.each(h.Key, func(c *Column) {
-		stand = stand[:0]
+func (g *gatherer) gatherCodes(h Head) error {
+	e := &columnBuilder{codes: make([]uint32, len(g.places)), codeByToken: map[string]uint32{}}
+	var newCodes []uint32 // the codes in e of the batch's codes
+	err := g.forEachRow(h.Key, func(c *Column) {
+		newCodes = newCodes[:0]
 		for _, v := range c.Dictionary {
-			stand = append(stand, e.code(tokenOf(h.Space, v)))
+			newCodes = append(newCodes, e.internToken(dictionaryToken(h.Space, v)))
 		}
 	}, func(at uint32, c *Column, row int) {
 		switch {
 		case !c.Has(row):
-		case c.form == codes:
-			if code := c.Code(row); code < len(stand) {
-				e.codes[at] = stand[code]
+		case c.encoding == codes:
+			if code := c.Code(row); code < len(newCodes) {
+				e.codes[at] = newCodes[code]
 			}
 		default:
-			e.codes[at] = e.code(tokenOf(h.Space, c.Value(row)))
+			e.codes[at] = e.internToken(dictionaryToken(h.Space, c.Value(row)))
 		}
 	})
 	local := make([]uint32, len(e.tokens)+1) // the codes within a part
-	g.put(h, func(h *Head, to []byte, from, end int) []byte {
+	g.writeColumn(h, func(h *Head, to []byte, from, end int) []byte {
 		clear(local)
-		own := &entry{codes: make([]uint32, end-from)}
+		own := &columnBuilder{codes: make([]uint32, end-from)}
 		for i, code := range e.codes[from:end] {
 			if code > 0 && local[code] == 0 {
 				own.tokens = append(own.tokens, e.tokens[code-1])
@@ -265,10 +265,10 @@ func (g *gatherer) codes(h Head) error {
 	return err
 }
 
-// extra adds a column that no batch has.
-func (g *gatherer) extra(x Extra) {
+// addExtraColumn adds a column that no batch has.
+func (g *gatherer) addExtraColumn(x Extra) {
 	if x.Text == nil {
-		g.put(Head{Key: x.Key}, func(h *Head, to []byte, from, end int) []byte {
+		g.writeColumn(Head{Key: x.Key}, func(h *Head, to []byte, from, end int) []byte {
 			all := make([]int64, end-from)
 			for i := range all {
 				all[i] = noNumber
@@ -280,8 +280,8 @@ func (g *gatherer) extra(x Extra) {
 		})
 		return
 	}
-	g.put(Head{Key: x.Key}, func(h *Head, to []byte, from, end int) []byte {
-		e := &entry{}
+	g.writeColumn(Head{Key: x.Key}, func(h *Head, to []byte, from, end int) []byte {
+		e := &columnBuilder{}
 		for at := from; at < end; at++ {
 			e.add(at-from+1, []byte(x.Text(at)))
 		}
@@ -289,8 +289,8 @@ func (g *gatherer) extra(x Extra) {
 	})
 }
 
-// tokenOf returns a value in the form that a dictionary has.
-func tokenOf(space Space, v any) []byte {
+// dictionaryToken returns a value in the form that a dictionary has.
+func dictionaryToken(space Space, v any) []byte {
 	if text, ok := v.(string); ok && space != Param {
 		return []byte(text)
 	}

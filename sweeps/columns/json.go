@@ -9,7 +9,7 @@ import (
 // ParamsJSON sets the trial's parameters from JSON that sweeps.Params.JSON wrote. Most trials have no groups, and
 // their parameters are read without building a map.
 func (b *Builder) ParamsJSON(object []byte) error {
-	if b.flat(object) {
+	if b.setFlatParams(object) {
 		return nil
 	}
 	p, err := sweeps.ParamsFromJSON(object)
@@ -19,16 +19,16 @@ func (b *Builder) ParamsJSON(object []byte) error {
 	return err
 }
 
-// flat reads an object without groups. It returns false for any other object, and for JSON in another form. Some
+// setFlatParams reads an object without groups. It returns false for any other object, and for JSON in another form. Some
 // parameters are set by then, so the caller sets every parameter again.
-func (b *Builder) flat(p []byte) bool {
+func (b *Builder) setFlatParams(p []byte) bool {
 	if len(p) < 2 || p[0] != '{' || p[len(p)-1] != '}' {
 		return false
 	}
 	for p = p[1:]; len(p) > 1; {
-		next := b.expected(p)
+		next := b.predictedParam(p)
 		if next != nil {
-			if n := len(next.begin) + next.addUsual(len(b.indices), p[len(next.begin):]); n > len(next.begin) && n < len(p) {
+			if n := len(next.jsonPrefix) + next.addFast(len(b.indices), p[len(next.jsonPrefix):]); n > len(next.jsonPrefix) && n < len(p) {
 				b.nextParam++
 				p = p[n+1:]
 				continue
@@ -36,15 +36,15 @@ func (b *Builder) flat(p []byte) bool {
 		}
 		var name, value []byte
 		if next != nil {
-			value = p[len(next.begin):]
+			value = p[len(next.jsonPrefix):]
 		} else {
-			end := textEnd(p)
+			end := jsonStringEnd(p)
 			if end < 2 || end >= len(p) || p[end] != ':' || bytes.IndexByte(p[:end], '\\') >= 0 {
 				return false
 			}
 			name, value = p[1:end-1], p[end+1:]
 		}
-		end := valueEnd(value)
+		end := jsonValueEnd(value)
 		if end <= 0 || end >= len(value) {
 			return false
 		}
@@ -62,18 +62,18 @@ func (b *Builder) flat(p []byte) bool {
 	return true
 }
 
-// expected returns the parameter that most trials have next, if p begins with it.
-func (b *Builder) expected(p []byte) *entry {
+// predictedParam returns the parameter that most trials have next, if p begins with it.
+func (b *Builder) predictedParam(p []byte) *columnBuilder {
 	if b.nextParam < len(b.params) {
-		if e := b.params[b.nextParam]; e.begin != "" && len(p) > len(e.begin) && string(p[:len(e.begin)]) == e.begin {
+		if e := b.params[b.nextParam]; e.jsonPrefix != "" && len(p) > len(e.jsonPrefix) && string(p[:len(e.jsonPrefix)]) == e.jsonPrefix {
 			return e
 		}
 	}
 	return nil
 }
 
-// textEnd is the length of the JSON text that p begins with; -1 if there is none.
-func textEnd(p []byte) int {
+// jsonStringEnd is the length of the JSON text that p begins with; -1 if there is none.
+func jsonStringEnd(p []byte) int {
 	if len(p) == 0 || p[0] != '"' {
 		return -1
 	}
@@ -88,14 +88,14 @@ func textEnd(p []byte) int {
 	return -1
 }
 
-// valueEnd is the length of the value that p begins with; -1 if the value is a group or malformed.
-func valueEnd(p []byte) int {
+// jsonValueEnd is the length of the value that p begins with; -1 if the value is a group or malformed.
+func jsonValueEnd(p []byte) int {
 	if len(p) == 0 || p[0] == '{' {
 		return -1
 	}
 	switch p[0] {
 	case '"':
-		return textEnd(p)
+		return jsonStringEnd(p)
 	case '[':
 	default: // a number, true, false or null
 		for i, c := range p {
@@ -109,7 +109,7 @@ func valueEnd(p []byte) int {
 	for i := 0; i < len(p); i++ {
 		switch p[i] {
 		case '"':
-			n := textEnd(p[i:])
+			n := jsonStringEnd(p[i:])
 			if n < 0 {
 				return -1
 			}

@@ -7,8 +7,8 @@ import (
 	"swath/sweeps"
 )
 
-// metric has the summaries of a metric, while the batch is built.
-type metric struct {
+// metricBuilder has the summaries of a metric, while the batch is built.
+type metricBuilder struct {
 	name string
 	// numbers are the columns from Last to Count.
 	numbers [len(summary{})][]int64
@@ -27,11 +27,11 @@ func (to *summary) set(s *sweeps.Summary) {
 	to[Count-Last] = s.Count
 }
 
-// isStep reports whether a column of a metric has integers.
-func isStep(s Space) bool { return s == LastStep || s == MinStep || s == MaxStep || s == Count }
+// hasIntegers reports whether a column of a metric has integers.
+func hasIntegers(s Space) bool { return s == LastStep || s == MinStep || s == MaxStep || s == Count }
 
 // set sets the summary of a trial, by its row in the batch.
-func (m *metric) set(row int, s *sweeps.Summary) {
+func (m *metricBuilder) set(row int, s *sweeps.Summary) {
 	if s.Count == 0 {
 		return
 	}
@@ -53,13 +53,13 @@ func (m *metric) set(row int, s *sweeps.Summary) {
 }
 
 // pad moves latest to the columns, and extends the columns to this many trials. The added trials have no value.
-func (m *metric) pad(rows int) {
+func (m *metricBuilder) pad(rows int) {
 	for i, all := range m.numbers {
 		for at := range m.latest {
 			all = append(all, m.latest[at][i])
 		}
 		none := int64(noNumber)
-		if isStep(Last + Space(i)) {
+		if hasIntegers(Last + Space(i)) {
 			none = noTime
 		}
 		for len(all) < rows {
@@ -73,22 +73,22 @@ func (m *metric) pad(rows int) {
 	m.latest = m.latest[:0]
 }
 
-// first is the row of the first trial that has a value.
-func (m *metric) first() int {
+// firstRow is the row of the first trial that has a value.
+func (m *metricBuilder) firstRow() int {
 	return slices.IndexFunc(m.numbers[Count-Last], func(n int64) bool { return n != noTime })
 }
 
 // pack writes the columns of a metric. pad must have extended them to all trials.
-func (m *metric) pack(values []byte, put func(h Head, end int)) []byte {
-	if m.first() < 0 {
+func (m *metricBuilder) pack(values []byte, put func(h Head, end int)) []byte {
+	if m.firstRow() < 0 {
 		return values
 	}
 	present := 0
 	for i, all := range m.numbers {
-		h := Head{Key: Key{Last + Space(i), m.name}, at: int64(len(values))}
-		is := floats
-		if isStep(h.Space) {
-			is = ints
+		h := Head{Key: Key{Last + Space(i), m.name}, offset: int64(len(values))}
+		format := floats
+		if hasIntegers(h.Space) {
+			format = ints
 		}
 		switch h.Space {
 		case Min, Max:
@@ -99,7 +99,7 @@ func (m *metric) pack(values []byte, put func(h Head, end int)) []byte {
 		if h.AsLast { // the values are in the column of last values or steps
 			h.Present, h.Distinct = present, min(present, 2)
 		} else {
-			values = packNumbers(&h, values, all, is)
+			values = packNumbers(&h, values, all, format)
 		}
 		put(h, len(values))
 		present = h.Present

@@ -16,9 +16,9 @@ func floatBits(f float64) uint64 {
 }
 
 // packNumbers writes integers or floats. It writes nothing if no trial has a number.
-func packNumbers(h *Head, to []byte, all []int64, is form) []byte {
-	h.form = is
-	if is == ints {
+func packNumbers(h *Head, to []byte, all []int64, format encoding) []byte {
+	h.encoding = format
+	if format == ints {
 		return packInts(h, to, all, noTime)
 	}
 	for _, n := range all {
@@ -70,7 +70,7 @@ func packInts(h *Head, to []byte, all []int64, none int64) []byte {
 		h.Distinct = 2
 	}
 	h.base = uint64(low) - 1
-	h.width = widthOf(uint64(high)-h.base, h.Present == len(all) && low == high)
+	h.width = byteWidth(uint64(high)-h.base, h.Present == len(all) && low == high)
 	if h.width == 0 {
 		return to
 	}
@@ -85,8 +85,8 @@ func packInts(h *Head, to []byte, all []int64, none int64) []byte {
 	return to
 }
 
-// widthOf is how many bytes the largest number needs; 0 if all numbers are the same.
-func widthOf(largest uint64, same bool) uint8 {
+// byteWidth is how many bytes the largest number needs; 0 if all numbers are the same.
+func byteWidth(largest uint64, same bool) uint8 {
 	switch n := bits.Len64(largest); {
 	case same:
 		return 0
@@ -117,7 +117,7 @@ func appendRaw(to []byte, raw uint64, width uint8) []byte {
 }
 
 // packTexts writes a text for each trial.
-func packTexts(h *Head, to []byte, e *entry) []byte {
+func packTexts(h *Head, to []byte, e *columnBuilder) []byte {
 	width := e.ends[0]
 	for i, end := range e.ends {
 		if uint64(end) != uint64(width)*uint64(i+1) {
@@ -135,7 +135,7 @@ func packTexts(h *Head, to []byte, e *entry) []byte {
 }
 
 // packCodes writes the dictionary and the codes.
-func packCodes(h *Head, to []byte, e *entry, rows int) []byte {
+func packCodes(h *Head, to []byte, e *columnBuilder, rows int) []byte {
 	for len(e.codes) < rows {
 		e.codes = append(e.codes, 0)
 	}
@@ -147,14 +147,14 @@ func packCodes(h *Head, to []byte, e *entry, rows int) []byte {
 	if h.Present == 0 {
 		return to
 	}
-	h.form = codes
+	h.encoding = codes
 	h.Distinct = len(e.tokens)
 	h.First = e.tokens[0]
 	to = binary.AppendUvarint(to, uint64(len(e.tokens)))
 	for _, token := range e.tokens {
 		to = appendText(to, token)
 	}
-	h.width = widthOf(uint64(len(e.tokens)), len(e.tokens) == 1 && h.Present == rows)
+	h.width = byteWidth(uint64(len(e.tokens)), len(e.tokens) == 1 && h.Present == rows)
 	for _, code := range e.codes {
 		to = appendRaw(to, uint64(code), h.width)
 	}
@@ -162,19 +162,19 @@ func packCodes(h *Head, to []byte, e *entry, rows int) []byte {
 }
 
 // packParam writes a parameter. Numbers that mostly differ need no dictionary.
-func packParam(h *Head, to []byte, e *entry, rows int) []byte {
-	if e.wide == 0 && !e.mixed && len(e.tokens) >= max(rows/4, 256) {
-		e.widen()
+func packParam(h *Head, to []byte, e *columnBuilder, rows int) []byte {
+	if e.numericKind == 0 && !e.hasMixedKinds && len(e.tokens) >= max(rows/4, 256) {
+		e.convertToNumbers()
 	}
-	if e.wide == 0 {
+	if e.numericKind == 0 {
 		for _, token := range e.tokens {
 			h.Kinds |= kindOf(token)
 		}
 		return packCodes(h, to, e, rows)
 	}
 	e.pad(rows)
-	h.Kinds, h.First = e.wide, e.tokens[0]
-	if e.wide == Int {
+	h.Kinds, h.First = e.numericKind, e.tokens[0]
+	if e.numericKind == Int {
 		return packNumbers(h, to, e.numbers, ints)
 	}
 	return packNumbers(h, to, e.numbers, floats)

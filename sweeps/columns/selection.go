@@ -2,8 +2,8 @@ package columns
 
 import "fmt"
 
-// lastOf returns the column that holds the values of a column with AsLast.
-func lastOf(s Space) Space {
+// lastValueSpace returns the column that holds the values of a column with AsLast.
+func lastValueSpace(s Space) Space {
 	if s == MinStep || s == MaxStep {
 		return LastStep
 	}
@@ -20,26 +20,26 @@ func (b *Batch) Choose(wanted func(Key) bool) ([]byte, error) {
 		if !wanted(h.Key) && h.Key != (Key{Field, Index}) {
 			continue
 		}
-		if last := (Key{lastOf(h.Space), h.Name}); h.AsLast && !wanted(last) {
-			i, ok := b.places[last]
+		if last := (Key{lastValueSpace(h.Space), h.Name}); h.AsLast && !wanted(last) {
+			i, ok := b.headIndex[last]
 			if !ok {
-				return nil, errGarbled
+				return nil, errCorrupt
 			}
 			key := h.Key
 			h = b.heads[i]
 			h.Key = key
 		}
-		places = append(places, h.at)
-		h.at = size
+		places = append(places, h.offset)
+		h.offset = size
 		size += h.size
 		out.heads = append(out.heads, h)
 	}
-	p := out.encode(nil)
+	p := out.appendHeads(nil)
 	values := len(p)
 	p = append(p, make([]byte, size)...)
 	for i, h := range out.heads {
-		at := values + int(h.at)
-		if _, err := b.values.ReadAt(p[at:at+int(h.size)], b.at+places[i]); h.size > 0 && err != nil {
+		at := values + int(h.offset)
+		if _, err := b.values.ReadAt(p[at:at+int(h.size)], b.valuesOffset+places[i]); h.size > 0 && err != nil {
 			return nil, fmt.Errorf("read column %s: %w", h.Name, err)
 		}
 	}

@@ -9,7 +9,7 @@ func UsesEnvVar(text string) bool { return envMacro.MatchString(text) }
 // variable, which fails with that name if the variable is not set.
 func Assignment(entry string, names Names) string {
 	var word strings.Builder
-	for rest := names.replace(entry); rest != ""; {
+	for rest := names.expandText(entry); rest != ""; {
 		m := envMacro.FindStringSubmatchIndex(rest)
 		if m == nil {
 			word.WriteString(Quoted(rest))

@@ -18,8 +18,8 @@ var (
 	writtenFile  = lazyregexp.New(`open\(\s*["']([^"'{}]+)["']\s*,\s*(?:mode\s*=\s*)?["'](?:[wax]|r\+)`)
 )
 
-// findLoaded returns the config files that Python sources read by a fixed name, and never write.
-func findLoaded(files []*source) (names []string) {
+// findLoadedConfigs returns the config files that Python sources read by a fixed name, and never write.
+func findLoadedConfigs(files []*source) (names []string) {
 	var written []string
 	for _, s := range files {
 		if !slices.ContainsFunc([]string{".yaml", ".yml", ".toml", ".ini", ".cfg", ".conf"}, func(ext string) bool { return strings.Contains(s.text, ext) }) {
@@ -46,7 +46,7 @@ func (p *Program) ConfigFiles(task *sweeps.Task, script string, parameters []str
 	if copied := CopiedSettings(task.Command, nil).Path; copied != "" {
 		files = append(files, copied)
 	}
-	files = slices.Concat(files, task.Settings, p.loaded)
+	files = slices.Concat(files, task.Settings, p.loadedConfigs)
 	words, values := Words(task.Command), p.optionValues(task.Command)
 	isGiven := func(o *Option) bool {
 		return slices.ContainsFunc(parameters, func(name string) bool { return p.option(name) == o }) ||
@@ -87,22 +87,22 @@ func (p *Program) HydraDir(script string) string {
 var multirunMode = lazyregexp.New(`(?m)^[^#\n]*\bmode:\s*["']?MULTIRUN`)
 
 // Multirun reports whether Hydra would run a sweep of its own in each trial. The arguments are as for [Program.NoHydraKeys].
-func (p *Program) Multirun(task *sweeps.Task, script string, params sweeps.Params, read func(string) ([]byte, error)) (is bool) {
+func (p *Program) Multirun(task *sweeps.Task, script string, params sweeps.Params, read func(string) ([]byte, error)) (hasMultirunMode bool) {
 	if p.hydra.name == "" {
 		return false
 	}
-	given := argumentsOf(task.Command)
+	arguments := scriptArguments(task.Command)
 	for _, leaf := range params.Leaves() {
-		given = append(slices.Clip(given), strings.TrimLeft(leaf.Path, "+")+"="+Python(leaf.Value))
+		arguments = append(slices.Clip(arguments), strings.TrimLeft(leaf.Path, "+")+"="+Python(leaf.Value))
 	}
-	p.Configured(script, given, func(file string) ([]byte, error) {
+	p.Configured(script, arguments, func(file string) ([]byte, error) {
 		text, err := read(file)
-		is = is || multirunMode().Match(text)
+		hasMultirunMode = hasMultirunMode || multirunMode().Match(text)
 		return text, err
 	})
-	asks := func(word string) bool { return word == "-m" || word == "--multirun" || word == "hydra.mode=MULTIRUN" }
-	isInConfig := is && !slices.Contains(given, "hydra.mode=RUN")
-	return isInConfig || slices.ContainsFunc(given, asks)
+	isMultirunFlag := func(word string) bool { return word == "-m" || word == "--multirun" || word == "hydra.mode=MULTIRUN" }
+	isInConfig := hasMultirunMode && !slices.Contains(arguments, "hydra.mode=RUN")
+	return isInConfig || slices.ContainsFunc(arguments, isMultirunFlag)
 }
 
 // MultirunWarning describes the result of [Program.Multirun], with a hint.
@@ -125,11 +125,11 @@ func (p *Program) NoHydraKeys(script string, inputs []string, params sweeps.Para
 	complete := true
 	p.Configured(script, given, func(file string) ([]byte, error) {
 		text, err := read(file)
-		complete, words = complete && err == nil, append(words, word().FindAllString(string(text), -1)...)
+		complete, words = complete && err == nil, append(words, identifier().FindAllString(string(text), -1)...)
 		return text, err
 	})
 	return slices.DeleteFunc(slices.Clone(inputs), func(name string) bool {
-		isPlain := word().FindString(name) == name // unlike +key and group.key
+		isPlain := identifier().FindString(name) == name // unlike +key and group.key
 		return !complete || !isPlain || name == "hydra" || slices.Contains(words, name) || exists(path.Join(dir, name))
 	})
 }

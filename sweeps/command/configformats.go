@@ -23,37 +23,37 @@ import (
 // This file reads and writes files of settings by the rules of their formats. A changed value replaces only its own text, and in YAML its own
 // node: comments and all other values stay.
 
-// settings is a file of settings that was read.
-type settings struct {
-	places map[string]place        // by the paths of their keys, as in optimizer.lr
-	yaml   []*yaml.Node            // the documents of a YAML file
-	text   []byte                  // of any other file
-	write  func(place, any) string // a value in the file's format
+// configDocument is a file of settings that was read.
+type configDocument struct {
+	locations   map[string]valueLocation        // by the paths of their keys, as in optimizer.lr
+	yaml        []*yaml.Node                    // the documents of a YAML file
+	text        []byte                          // of any other file
+	formatValue func(valueLocation, any) string // a value in the file's format
 }
 
-// place is where a value stands.
-type place struct {
+// valueLocation is where a value stands.
+type valueLocation struct {
 	from, to int
 	node     *yaml.Node
-	listed   bool // it is an item of a list, or inside one
+	isInList bool // it is an item of a list, or inside one
 }
 
-// formats are the readers of settings by the extensions of files.
-var formats = map[string]func(*settings) error{
-	".yaml": (*settings).readYAML, ".yml": (*settings).readYAML, ".json": (*settings).readJSON, ".toml": (*settings).readTOML,
-	".ini": (*settings).readINI, ".cfg": (*settings).readINI, ".conf": (*settings).readINI, ".config": (*settings).readINI, ".properties": (*settings).readINI,
+// configReaders are the readers of settings by the extensions of files.
+var configReaders = map[string]func(*configDocument) error{
+	".yaml": (*configDocument).readYAML, ".yml": (*configDocument).readYAML, ".json": (*configDocument).readJSON, ".toml": (*configDocument).readTOML,
+	".ini": (*configDocument).readINI, ".cfg": (*configDocument).readINI, ".conf": (*configDocument).readINI, ".config": (*configDocument).readINI, ".properties": (*configDocument).readINI,
 }
 
 // SettingsFormat reports whether a file by this name may have settings that a sweep can change.
-func SettingsFormat(file string) bool { return formats[strings.ToLower(path.Ext(file))] != nil }
+func SettingsFormat(file string) bool { return configReaders[strings.ToLower(path.Ext(file))] != nil }
 
-// readSettings reads a file of settings. The error names the line that is wrong.
-func readSettings(file string, text []byte) (*settings, error) {
-	s := &settings{places: map[string]place{}, text: text}
+// parseConfig reads a file of settings. The error names the line that is wrong.
+func parseConfig(file string, text []byte) (*configDocument, error) {
+	s := &configDocument{locations: map[string]valueLocation{}, text: text}
 	if bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff")) {
 		return nil, errors.New("it is encoded in UTF-16; hint: save it as UTF-8")
 	}
-	read := formats[strings.ToLower(path.Ext(file))]
+	read := configReaders[strings.ToLower(path.Ext(file))]
 	err := read(s)
 	if err == nil {
 		return s, nil
@@ -70,17 +70,17 @@ func readSettings(file string, text []byte) (*settings, error) {
 	return nil, err
 }
 
-// set replaces the values at some places.
-func (s *settings) set(values map[string]any) ([]byte, error) {
+// replaceValues replaces the values at some places.
+func (s *configDocument) replaceValues(values map[string]any) ([]byte, error) {
 	type change struct {
-		place
+		valueLocation
 		text string
 	}
 	var changes []change
 	for at, v := range values {
-		p := s.places[at]
+		p := s.locations[at]
 		if p.node == nil {
-			changes = append(changes, change{p, s.write(p, v)})
+			changes = append(changes, change{p, s.formatValue(p, v)})
 			continue
 		}
 		node := yamlNode(v)
@@ -102,7 +102,7 @@ func (s *settings) set(values map[string]any) ([]byte, error) {
 	return text, nil
 }
 
-func (s *settings) readYAML() error {
+func (s *configDocument) readYAML() error {
 	s.yaml = []*yaml.Node{}
 	for decoder := yaml.NewDecoder(bytes.NewReader(s.text)); ; {
 		var document yaml.Node
@@ -113,16 +113,16 @@ func (s *settings) readYAML() error {
 		}
 		s.yaml = append(s.yaml, &document)
 		for _, root := range document.Content {
-			s.within("", root, false)
+			s.indexYAMLNode("", root, false)
 		}
 	}
 }
 
-// within finds the values in a mapping or a list by their paths. The key of a list item is its index.
-func (s *settings) within(group string, node *yaml.Node, listed bool) {
+// indexYAMLNode finds the values in a mapping or a list by their paths. The key of a list item is its index.
+func (s *configDocument) indexYAMLNode(group string, node *yaml.Node, listed bool) {
 	add := func(key string, value *yaml.Node, listed bool) {
-		s.places[group+key] = place{node: value, listed: listed}
-		s.within(group+key+".", value, listed)
+		s.locations[group+key] = valueLocation{node: value, isInList: listed}
+		s.indexYAMLNode(group+key+".", value, listed)
 	}
 	for i, child := range node.Content {
 		if node.Kind == yaml.SequenceNode {
@@ -136,8 +136,8 @@ func (s *settings) within(group string, node *yaml.Node, listed bool) {
 // nonFinite matches the numbers that Python writes although JSON lacks them, and strings, in which they do not count.
 var nonFinite = lazyregexp.New(`"(?:[^"\\]|\\.)*"|\b(?:NaN|Infinity)\b`)
 
-func (s *settings) readJSON() error {
-	s.write = func(_ place, v any) string { return pyJSON(v) }
+func (s *configDocument) readJSON() error {
+	s.formatValue = func(_ valueLocation, v any) string { return pyJSON(v) }
 	text := bytes.TrimPrefix(s.text, []byte("\ufeff"))
 	text = nonFinite().ReplaceAllFunc(text, func(word []byte) []byte { // a number of the same length keeps all offsets
 		if word[0] == '"' {
@@ -151,11 +151,11 @@ func (s *settings) readJSON() error {
 		}
 		return err
 	}
-	return s.members("", text, len(s.text)-len(text), false)
+	return s.indexJSONMembers("", text, len(s.text)-len(text), false)
 }
 
-// members finds the values of a JSON object or array that begins at an offset of the file.
-func (s *settings) members(group string, object []byte, at int, listed bool) error {
+// indexJSONMembers finds the values of a JSON object or array that begins at an offset of the file.
+func (s *configDocument) indexJSONMembers(group string, object []byte, at int, listed bool) error {
 	isArray := bytes.HasPrefix(bytes.TrimSpace(object), []byte("["))
 	listed = listed || isArray
 	if !isArray && !bytes.HasPrefix(bytes.TrimSpace(object), []byte("{")) {
@@ -179,16 +179,16 @@ func (s *settings) members(group string, object []byte, at int, listed bool) err
 			return err
 		}
 		name, end := group+key, at+int(decoder.InputOffset())
-		s.places[name] = place{from: end - len(value), to: end, listed: listed}
-		if err := s.members(name+".", value, end-len(value), listed); err != nil {
+		s.locations[name] = valueLocation{from: end - len(value), to: end, isInList: listed}
+		if err := s.indexJSONMembers(name+".", value, end-len(value), listed); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *settings) readTOML() error {
-	s.write = func(_ place, v any) string {
+func (s *configDocument) readTOML() error {
+	s.formatValue = func(_ valueLocation, v any) string {
 		var b bytes.Buffer
 		if err := toml.NewEncoder(&b).SetTablesInline(true).Encode(map[string]any{"v": v}); err != nil || !strings.HasPrefix(b.String(), "v = ") {
 			return strconv.Quote(sweeps.FormatValue(v)) // TOML has no null
@@ -215,7 +215,7 @@ func (s *settings) readTOML() error {
 			group = fmt.Sprintf("%s.%d.", name, tables[name])
 			tables[name]++
 		case unstable.KeyValue:
-			s.tomlEntry(group, e, false)
+			s.indexTOMLEntry(group, e, false)
 		}
 	}
 	return nil
@@ -231,25 +231,25 @@ func tomlKey(e *unstable.Node) (name string, end int) {
 	return strings.Join(parts, "."), end
 }
 
-func (s *settings) tomlEntry(group string, e *unstable.Node, listed bool) {
+func (s *configDocument) indexTOMLEntry(group string, e *unstable.Node, listed bool) {
 	name, at := tomlKey(e)
-	s.tomlValue(group+name, e.Value(), at, listed)
+	s.indexTOMLValue(group+name, e.Value(), at, listed)
 }
 
 // tomlGap matches what precedes a value, after its key or after the previous item of an array.
 var tomlGap = lazyregexp.New(`^(?:[\s=,]|#.*)*`)
 
-// tomlValue finds the value that follows an offset, and the values inside it. It returns where the value ends.
-func (s *settings) tomlValue(name string, value *unstable.Node, at int, listed bool) (end int) {
+// indexTOMLValue finds the value that follows an offset, and the values inside it. It returns where the value ends.
+func (s *configDocument) indexTOMLValue(name string, value *unstable.Node, at int, listed bool) (end int) {
 	at += len(tomlGap().Find(s.text[at:]))
-	end = tomlEnd(s.text, at)
-	s.places[name] = place{from: at, to: end, listed: listed}
+	end = tomlValueEnd(s.text, at)
+	s.locations[name] = valueLocation{from: at, to: end, isInList: listed}
 	at++
 	for inner, i := value.Children(), 0; inner.Next(); i++ {
 		if value.Kind == unstable.InlineTable {
-			s.tomlEntry(name+".", inner.Node(), listed)
+			s.indexTOMLEntry(name+".", inner.Node(), listed)
 		} else if value.Kind == unstable.Array {
-			at = s.tomlValue(name+"."+strconv.Itoa(i), inner.Node(), at, true)
+			at = s.indexTOMLValue(name+"."+strconv.Itoa(i), inner.Node(), at, true)
 		}
 	}
 	return end
@@ -258,8 +258,8 @@ func (s *settings) tomlValue(name string, value *unstable.Node, at int, listed b
 // tomlWord matches a value of TOML that is no list and no table, or a key.
 var tomlWord = lazyregexp.New(`^(?:(?s:"""(?:\\.|[^\\])*?"""|'''.*?''')|"(?:\\.|[^"\\])*"|'[^']*'|\d{4}-\d\d-\d\d \d[\d:.+Z-]*|[^\s,#\]}=]+|=)`)
 
-// tomlEnd returns where the value that begins at a place ends.
-func tomlEnd(text []byte, at int) int {
+// tomlValueEnd returns where the value that begins at a place ends.
+func tomlValueEnd(text []byte, at int) int {
 	for depth := 0; at < len(text); {
 		switch c := text[at]; c {
 		case '[', '{':
@@ -292,9 +292,9 @@ var (
 )
 
 // readINI reads a file with a line for each key, as in lr = 0.1 or lr: 0.1. Lines that are indented further belong to the value before them.
-func (s *settings) readINI() error {
+func (s *configDocument) readINI() error {
 	doubles := !lonePercent().Match(s.text)
-	s.write = func(p place, v any) string { return iniText(string(s.text[p.from:p.to]), v, doubles) }
+	s.formatValue = func(p valueLocation, v any) string { return formatINIValue(string(s.text[p.from:p.to]), v, doubles) }
 	group := ""
 	last := ""
 	depth := 0
@@ -309,26 +309,26 @@ func (s *settings) readINI() error {
 		} else if content := bytes.TrimSpace(text); len(content) == 0 || content[0] == '#' || content[0] == ';' {
 			continue
 		} else if last != "" && indent > depth {
-			p := s.places[last]
+			p := s.locations[last]
 			p.to = begin + len(bytes.TrimRight(line, " \t\r\n"))
-			s.places[last] = p
+			s.locations[last] = p
 		} else if m := iniEntry().FindSubmatchIndex(text); m != nil {
 			last, depth = group+string(text[m[2]:m[3]]), indent
 			value := iniValue().FindSubmatchIndex(text[m[1]:])
 			from := begin + indent + m[1]
-			s.places[last] = place{from: from, to: from + value[3]}
+			s.locations[last] = valueLocation{from: from, to: from + value[3]}
 		}
 	}
 	return nil
 }
 
-// iniText writes a value as the one before it was written: in quotes, or with True for true. Python reads %% as a percent sign.
-func iniText(old string, v any, doubles bool) string {
+// formatINIValue writes a value as the one before it was written: in quotes, or with True for true. Python reads %% as a percent sign.
+func formatINIValue(old string, v any, escapesPercent bool) string {
 	text := sweeps.FormatValue(v)
 	if _, is := v.(bool); is && (old == "True" || old == "False") {
 		text = Python(v)
 	}
-	if doubles {
+	if escapesPercent {
 		text = strings.ReplaceAll(text, "%", "%%")
 	}
 	text = strings.ReplaceAll(text, "\n", "\n\t")

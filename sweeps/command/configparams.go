@@ -18,11 +18,11 @@ import (
 // This file sets parameters in a program's own file of settings. Many programs have few options besides the name of such
 // a file, as in train.py --config configs/small.yaml.
 
-// makes matches a source that makes its parser itself, rather than adding options to that of a library.
-var makes = lazyregexp.New(`\b(?:Hf)?ArgumentParser\(|\bTrlParser\(|@(?:click|\w+)\.command\b`)
+// parserCreation matches a source that makes its parser itself, rather than adding options to that of a library.
+var parserCreation = lazyregexp.New(`\b(?:Hf)?ArgumentParser\(|\bTrlParser\(|@(?:click|\w+)\.command\b`)
 
-// open matches parsers that have other options than the source names.
-var open = lazyregexp.New(`\badd_arguments\(|_argparse_args\(|\bparents *= *\[|add_argument\(\s*(?:f["']|["']--?(?:["']|[\w-]*["']\s*\+))`)
+// dynamicOptions matches parsers that have other options than the source names.
+var dynamicOptions = lazyregexp.New(`\badd_arguments\(|_argparse_args\(|\bparents *= *\[|add_argument\(\s*(?:f["']|["']--?(?:["']|[\w-]*["']\s*\+))`)
 
 // SettingsFile is a file of settings that a program reads.
 type SettingsFile struct {
@@ -42,14 +42,14 @@ type SettingsFile struct {
 func (v Values) SettingsFiles(items []string, params sweeps.Params) []SettingsFile {
 	p := v.program()
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(params)), p.HasOption)
-	if !p.closed || p.sets != nil || len(keys) == 0 {
+	if !p.rejectsUnknown || p.overrideOption != nil || len(keys) == 0 {
 		return nil
 	}
-	return v.namedFiles(items, params, keys)
+	return v.configFilesInOptions(items, params, keys)
 }
 
-// namedFiles returns the files that the options of a program name, each with these keys.
-func (v Values) namedFiles(items []string, params sweeps.Params, keys []string) (files []SettingsFile) {
+// configFilesInOptions returns the files that the options of a program name, each with these keys.
+func (v Values) configFilesInOptions(items []string, params sweeps.Params, keys []string) (files []SettingsFile) {
 	p := v.program()
 	inCommand, seen := p.optionValues(items), map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
@@ -88,36 +88,36 @@ func (p *Program) parameterOf(o *Option, params sweeps.Params) string {
 
 // HasOption reports whether the source shows an option or an environment variable for a parameter.
 func (p *Program) HasOption(name string) bool {
-	return p.option(name) != nil || slices.Contains(p.known, underscored(name)) || p.variables[strings.ToLower(name)] != ""
+	return p.option(name) != nil || slices.Contains(p.mentionedOptions, withUnderscores(name)) || p.variables[strings.ToLower(name)] != ""
 }
 
 // TakesAnyKey reports whether the program takes the keys of its configuration as arguments, as with Hydra.
 func (p *Program) TakesAnyKey() bool {
-	return p.sets != nil || slices.Contains([]style{dottedKey, dottedFlag, override, key, pair}, p.style)
+	return p.overrideOption != nil || slices.Contains([]argumentStyle{styleDottedKey, styleDottedFlag, styleHydra, styleKeyValue, stylePair}, p.style)
 }
 
-// settingsFile returns the file of settings that a program reads if nobody names another one; empty if the source shows none.
-func (p *Program) settingsFile() string {
+// defaultConfigFile returns the file of settings that a program reads if nobody names another one; empty if the source shows none.
+func (p *Program) defaultConfigFile() string {
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
-		if file := strings.Trim(p.options[name].Default, `"'`); p.closed && p.sets == nil && SettingsFormat(file) {
+		if file := strings.Trim(p.options[name].Default, `"'`); p.rejectsUnknown && p.overrideOption == nil && SettingsFormat(file) {
 			return file
 		}
 	}
 	return ""
 }
 
-// settingsIn returns the numbers, texts and truth values in a file of settings, by the shortest names that are unique.
-func settingsIn(file string, text []byte) (all []Declared) {
-	read, err := readSettings(file, text)
+// configDeclarations returns the numbers, texts and truth values in a file of settings, by the shortest names that are unique.
+func configDeclarations(file string, text []byte) (all []Declared) {
+	read, err := parseConfig(file, text)
 	if err != nil {
 		return nil
 	}
-	maps.DeleteFunc(read.places, func(_ string, p place) bool { return p.listed })
+	maps.DeleteFunc(read.locations, func(_ string, p valueLocation) bool { return p.isInList })
 	times := map[string]int{}
-	for at := range read.places {
+	for at := range read.locations {
 		times[at[strings.LastIndexByte(at, '.')+1:]]++
 	}
-	for at, p := range read.places {
+	for at, p := range read.locations {
 		value, line := string(text[p.from:p.to]), 1+bytes.Count(text[:p.from], []byte("\n"))
 		if p.node != nil { // YAML
 			value, line = p.node.Value, p.node.Line
@@ -175,8 +175,8 @@ func ReplaceWord(items []string, old, path string) []string {
 	return items
 }
 
-// copyOf returns the name of a copy among the trial's artifacts. It is empty for a directory, whose only file is copied.
-func copyOf(file string) string {
+// configCopyName returns the name of a copy among the trial's artifacts. It is empty for a directory, whose only file is copied.
+func configCopyName(file string) string {
 	if path.Ext(file) == "" {
 		return ""
 	}
@@ -194,15 +194,15 @@ func Mentions(items []string, name string) bool {
 // Set returns the text of the file with the parameters in it, and the parameters that remain. A parameter is a key, or the
 // end of a path of keys: lr and optimizer.lr are both the key lr in the group optimizer. The text is nil if the file has none of them.
 func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Params, error) {
-	file, err := readSettings(f.Path, text)
+	file, err := parseConfig(f.Path, text)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: cannot read the config file %s: %w", sweeps.ErrInvalid, f.Path, err)
 	}
 	rest, values := maps.Clone(params), map[string]any{}
 	for _, key := range f.Keys {
 		found, isComplete := map[string]any{}, true
-		for name, value := range leaves(key, params[key]) {
-			at := file.keysOf(f, key, name, params)
+		for name, value := range leafParams(key, params[key]) {
+			at := file.keysForParam(f, key, name, params)
 			if len(at) > 1 {
 				return nil, nil, fmt.Errorf("%w: parameter %s matches several keys (%s) in %s; hint: use the key's full name", sweeps.ErrInvalid, name, strings.Join(at, ", "), f.Path)
 			}
@@ -222,16 +222,16 @@ func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Par
 	if len(values) == 0 {
 		return nil, params, nil
 	}
-	changed, err := file.set(values)
+	changed, err := file.replaceValues(values)
 	if err != nil {
 		return nil, nil, fmt.Errorf("write the config file %s: %w", f.Path, err)
 	}
 	return changed, rest, nil
 }
 
-// keysOf returns the full keys that a parameter may mean. name is the parameter itself, or the dotted name of one of its members.
-func (s *settings) keysOf(f SettingsFile, parameter, name string, params sweeps.Params) []string {
-	at := s.find(name)
+// keysForParam returns the full keys that a parameter may mean. name is the parameter itself, or the dotted name of one of its members.
+func (s *configDocument) keysForParam(f SettingsFile, parameter, name string, params sweeps.Params) []string {
+	at := s.matchingKeys(name)
 	if slices.Contains(f.Exact, parameter) {
 		at = slices.DeleteFunc(at, func(key string) bool { return key != name })
 	}
@@ -243,10 +243,10 @@ func (s *settings) keysOf(f SettingsFile, parameter, name string, params sweeps.
 
 // hasLongerName reports whether another parameter names a key more fully. The shorter name must then reach the program in another way,
 // or one of the two would have no effect.
-func (s *settings) hasLongerName(name, path string, keys []string, params sweeps.Params) bool {
+func (s *configDocument) hasLongerName(name, path string, keys []string, params sweeps.Params) bool {
 	for _, key := range keys {
-		for other := range leaves(key, params[key]) {
-			if strings.HasSuffix(other, "."+name) && slices.Equal(s.find(other), []string{path}) {
+		for other := range leafParams(key, params[key]) {
+			if strings.HasSuffix(other, "."+name) && slices.Equal(s.matchingKeys(other), []string{path}) {
 				return true
 			}
 		}
@@ -256,13 +256,13 @@ func (s *settings) hasLongerName(name, path string, keys []string, params sweeps
 
 // Find returns the full keys that each of the file's Keys may mean in its text. It returns nothing for a sweep file, or for an invalid one.
 func (f SettingsFile) Find(text []byte) map[string][]string {
-	file, err := readSettings(f.Path, text)
+	file, err := parseConfig(f.Path, text)
 	if err != nil || IsSweepFile(text) {
 		return nil
 	}
 	found := map[string][]string{}
 	for _, name := range f.Keys {
-		if at := file.find(name); len(at) > 0 {
+		if at := file.matchingKeys(name); len(at) > 0 {
 			found[name] = at
 		}
 	}
@@ -276,16 +276,16 @@ func IsSweepFile(text []byte) bool {
 	return bytes.Contains(text, []byte("method")) && searchSpace().Match(text)
 }
 
-// find returns the paths that a parameter's name may mean. Keys outside of lists take precedence. An index is written a.0.b or a[0].b.
-func (s *settings) find(name string) []string {
-	if _, is := s.places[name]; !is {
+// matchingKeys returns the paths that a parameter's name may mean. Keys outside of lists take precedence. An index is written a.0.b or a[0].b.
+func (s *configDocument) matchingKeys(name string) []string {
+	if _, is := s.locations[name]; !is {
 		name = strings.NewReplacer("[", ".", "]", "").Replace(name)
 	}
-	if _, is := s.places[name]; is {
+	if _, is := s.locations[name]; is {
 		return []string{name}
 	}
-	at := slices.DeleteFunc(slices.Sorted(maps.Keys(s.places)), func(path string) bool { return !strings.HasSuffix(path, "."+name) })
-	if plain := slices.DeleteFunc(slices.Clone(at), func(path string) bool { return s.places[path].listed }); len(plain) > 0 {
+	at := slices.DeleteFunc(slices.Sorted(maps.Keys(s.locations)), func(path string) bool { return !strings.HasSuffix(path, "."+name) })
+	if plain := slices.DeleteFunc(slices.Clone(at), func(path string) bool { return s.locations[path].isInList }); len(plain) > 0 {
 		return plain
 	}
 	return at

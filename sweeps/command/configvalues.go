@@ -29,7 +29,7 @@ func (p *Program) EditableConfigs(task *sweeps.Task, params sweeps.Params) []str
 	if f := CopiedSettings(task.Command, params); f.Path != "" {
 		paths = append(paths, f.Path)
 	}
-	for _, f := range (Values{Program: p}).namedFiles(task.Command, params, nil) {
+	for _, f := range (Values{Program: p}).configFilesInOptions(task.Command, params, nil) {
 		paths = append(paths, f.Path)
 	}
 	return slices.DeleteFunc(paths, func(file string) bool { return !SettingsFormat(file) })
@@ -39,18 +39,18 @@ func (p *Program) EditableConfigs(task *sweeps.Task, params sweeps.Params) []str
 type Config struct {
 	// Values has the numbers, strings and booleans outside of lists, by their full keys.
 	Values map[string]any
-	file   *settings
+	file   *configDocument
 }
 
 // ReadConfig parses a file whose name has a [SettingsFormat]. An invalid one has no values.
 func ReadConfig(name string, text []byte) Config {
-	file, err := readSettings(name, bytes.TrimPrefix(text, []byte("\ufeff")))
+	file, err := parseConfig(name, bytes.TrimPrefix(text, []byte("\ufeff")))
 	if err != nil {
-		return Config{file: &settings{}}
+		return Config{file: &configDocument{}}
 	}
 	c := Config{Values: map[string]any{}, file: file}
-	for key, p := range file.places {
-		if value := file.scalar(p); value != nil && !p.listed {
+	for key, p := range file.locations {
+		if value := file.scalarAt(p); value != nil && !p.isInList {
 			c.Values[key] = value
 		}
 	}
@@ -59,20 +59,20 @@ func ReadConfig(name string, text []byte) Config {
 
 // Keys returns the full keys outside of lists, in order.
 func (c Config) Keys() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.file.places)), func(key string) bool { return c.file.places[key].listed })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.file.locations)), func(key string) bool { return c.file.locations[key].isInList })
 }
 
 // FullKeys returns the keys that the parameters of f match, by the dotted names of the parameters and of their members.
 func (c Config) FullKeys(f SettingsFile, params sweeps.Params) map[string]string {
 	keys := map[string]string{}
 	match := func(parameter, name string) {
-		if at := c.file.keysOf(f, parameter, name, params); len(at) == 1 {
+		if at := c.file.keysForParam(f, parameter, name, params); len(at) == 1 {
 			keys[name] = at[0]
 		}
 	}
 	for _, parameter := range f.Keys {
 		match(parameter, parameter)
-		for name := range leaves(parameter, params[parameter]) {
+		for name := range leafParams(parameter, params[parameter]) {
 			match(parameter, name)
 		}
 	}
@@ -90,12 +90,12 @@ func (c Config) Swept(f SettingsFile, params sweeps.Params) map[string]any {
 	return swept
 }
 
-// scalar returns the value at a place; nil for a group, a list or null.
-func (s *settings) scalar(p place) any {
+// scalarAt returns the value at a place; nil for a group, a list or null.
+func (s *configDocument) scalarAt(p valueLocation) any {
 	text := string(s.text[p.from:p.to])
 	switch node := p.node; {
 	case node != nil && node.Alias != nil:
-		return s.scalar(place{node: node.Alias})
+		return s.scalarAt(valueLocation{node: node.Alias})
 	case node != nil && node.Tag == "!!str":
 		return node.Value
 	case node != nil:

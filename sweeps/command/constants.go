@@ -14,29 +14,29 @@ import (
 type constant struct {
 	name, kind, value string
 	key               string // the name with what stands between it and the value
-	at                int
-	statement         bool // it is set by a statement, rather than an entry of a dictionary
-	indented          bool
+	offset            int
+	isStatement       bool // it is set by a statement, rather than an entry of a dictionary
+	isIndented        bool
 }
 
-var assigned = lazyregexp.New(`(?:^|[\n{(,])([ \t\r\n]*)((["']?)(\w+)["']?[ \t]*[:=][ \t]*)(?:([-+]?\d+)|([-+]?[\d.]+(?:e[-+]?\d+)?)|("[^"\n]*"|'[^'\n]*'))[ \t]*(?:[,})#\r\n]|$)`)
+var constantAssignment = lazyregexp.New(`(?:^|[\n{(,])([ \t\r\n]*)((["']?)(\w+)["']?[ \t]*[:=][ \t]*)(?:([-+]?\d+)|([-+]?[\d.]+(?:e[-+]?\d+)?)|("[^"\n]*"|'[^'\n]*'))[ \t]*(?:[,})#\r\n]|$)`)
 
 // constants returns the constants of a file of Python.
 func (s *source) constants() (all []constant) {
 	depth, counted := 0, 0
 	for from := 0; ; {
-		at := assigned().FindStringSubmatchIndex(s.text[from:])
+		at := constantAssignment().FindStringSubmatchIndex(s.text[from:])
 		if at == nil {
 			return all
 		}
 		part := func(i int) string { return s.text[from+max(at[2*i], 0) : from+max(at[2*i+1], 0)] }
-		c := constant{key: part(2), name: part(4), at: from + at[4], value: part(5) + part(6) + part(7), kind: "str"}
+		c := constant{key: part(2), name: part(4), offset: from + at[4], value: part(5) + part(6) + part(7), kind: "str"}
 		if part(5) != "" {
 			c.kind = "int"
 		} else if part(6) != "" {
 			c.kind = "float"
 		}
-		for ; counted < c.at; counted++ {
+		for ; counted < c.offset; counted++ {
 			switch s.code()[counted] {
 			case '(', '[', '{':
 				depth++
@@ -44,21 +44,21 @@ func (s *source) constants() (all []constant) {
 				depth--
 			}
 		}
-		c.statement = depth == 0 && part(3) == "" && strings.Contains(c.key, "=")
-		c.indented = strings.HasSuffix(part(1), " ") || strings.HasSuffix(part(1), "\t")
+		c.isStatement = depth == 0 && part(3) == "" && strings.Contains(c.key, "=")
+		c.isIndented = strings.HasSuffix(part(1), " ") || strings.HasSuffix(part(1), "\t")
 		inTuple := depth == 0 && s.text[from+at[0]] == ',' // as in a, b = 1, 2
 		// A keyword argument does not count, because nothing shows whether its call is the one that trains.
 		isEntry := depth > 0 && strings.Contains(c.key, ":")
-		isComment := s.code()[c.at] != s.text[c.at]
-		if (isEntry || c.statement) && !inTuple && !isComment {
+		isComment := s.code()[c.offset] != s.text[c.offset]
+		if (isEntry || c.isStatement) && !inTuple && !isComment {
 			all = append(all, c)
 		}
 		from += max(at[1]-1, at[5]) // the comma also begins the next one
 	}
 }
 
-// fromVariable returns the expression that reads the value from the environment.
-func (c constant) fromVariable() string {
+// envReadExpression returns the expression that reads the value from the environment.
+func (c constant) envReadExpression() string {
 	read := fmt.Sprintf("os.environ.get(%q, %s)", strings.ToUpper(c.name), c.value)
 	if c.kind == "str" {
 		return read
@@ -66,54 +66,54 @@ func (c constant) fromVariable() string {
 	return c.kind + "(" + read + ")"
 }
 
-// asVariables remembers how to write the constants of a file so that variables of the environment set them. In a module, only statements
+// planEnvVarEdits remembers how to write the constants of a file so that variables of the environment set them. In a module, only statements
 // outside of functions count: functions have parameters of their own.
-func (p *Program) asVariables(s *source, module bool) {
+func (p *Program) planEnvVarEdits(s *source, module bool) {
 	all, times := s.constants(), map[constant]int{}
-	kind := func(c constant) constant { return constant{name: c.name, statement: c.statement} }
+	kind := func(c constant) constant { return constant{name: c.name, isStatement: c.isStatement} }
 	for _, c := range all {
 		times[kind(c)]++
 	}
 	for _, statements := range []bool{true, false} {
 		for _, c := range all {
 			name := strings.ToLower(c.name)
-			isPlain := c.statement && !c.indented
+			isPlain := c.isStatement && !c.isIndented
 			alone := times[kind(c)] == 1
 			isReplaceable := isPlain || (alone && !module)
-			if c.statement != statements || p.replace[name].advice != "" || !isReplaceable {
+			if c.isStatement != statements || p.constantChanges[name].advice != "" || !isReplaceable {
 				continue
 			}
 			if module {
-				p.replace[name] = change{advice: fmt.Sprintf("replace line %d of %s with `import os; %s = %s`", s.line(c.at), s.name, c.name, c.fromVariable())}
+				p.constantChanges[name] = sourceChange{advice: fmt.Sprintf("replace line %d of %s with `import os; %s = %s`", s.lineAt(c.offset), s.name, c.name, c.envReadExpression())}
 				continue
 			}
-			p.offer(s, c)
-			advice := fmt.Sprintf("write `%s%s` in line %d, and import os", c.key, c.fromVariable(), s.line(c.at))
-			if c.statement {
-				advice = fmt.Sprintf("replace line %d with `import os; %s = %s`", s.line(c.at), c.name, c.fromVariable())
+			p.addTunableConstant(s, c)
+			advice := fmt.Sprintf("write `%s%s` in line %d, and import os", c.key, c.envReadExpression(), s.lineAt(c.offset))
+			if c.isStatement {
+				advice = fmt.Sprintf("replace line %d with `import os; %s = %s`", s.lineAt(c.offset), c.name, c.envReadExpression())
 			}
-			p.replace[name] = change{advice, s.edit(c, c.fromVariable(), alone)}
+			p.constantChanges[name] = sourceChange{advice, s.constantEdit(c, c.envReadExpression(), alone)}
 		}
 	}
 }
 
-// offer adds a constant to what a first sweep could vary, unless the program counts with it.
-func (p *Program) offer(s *source, c constant) {
+// addTunableConstant adds a constant to what a first sweep could vary, unless the program counts with it.
+func (p *Program) addTunableConstant(s *source, c constant) {
 	if strings.Trim(c.value, "0.") != "" || !strings.Contains(s.code(), c.name+" +=") {
-		p.settings = append(p.settings, Declared{strings.ToLower(c.name), &Option{Name: c.name, Type: c.kind, Default: c.value, File: s.name, Line: s.line(c.at)}})
+		p.tunables = append(p.tunables, Declared{strings.ToLower(c.name), &Option{Name: c.name, Type: c.kind, Default: c.value, File: s.name, Line: s.lineAt(c.offset)}})
 	}
 }
 
-// withDefault matches where Python reads a variable that has a default: float(os.environ.get("LR", 0.1)).
-var withDefault = lazyregexp.New(`(?:\b(int|float)\()?\s*\bos\.(?:environ\.get|getenv)\(\s*["'](\w+)["']\s*,\s*([^()]*?)\)`)
+// envWithDefault matches where Python reads a variable that has a default: float(os.environ.get("LR", 0.1)).
+var envWithDefault = lazyregexp.New(`(?:\b(int|float)\()?\s*\bos\.(?:environ\.get|getenv)\(\s*["'](\w+)["']\s*,\s*([^()]*?)\)`)
 
 // shellDefault matches a variable with a default in a shell's script, ${LR:-0.1}, and in a Makefile, LR ?= 0.1.
 var shellDefault = lazyregexp.New(`(?m)()\$\{([A-Za-z_]\w*):?[-=]["']?([^{}$"']+)["']?\}|^([A-Za-z_]\w*)[ \t]*\?=[ \t]*(\S+)[ \t]*$`)
 
-// defaults adds the variables that a file reads with a default to what a first sweep could vary.
-func (p *Program) defaults(s *source) {
-	pattern := withDefault()
-	if !p.python() {
+// readVariableDefaults adds the variables that a file reads with a default to what a first sweep could vary.
+func (p *Program) readVariableDefaults(s *source) {
+	pattern := envWithDefault()
+	if !p.isPython() {
 		pattern = shellDefault()
 	}
 	for _, at := range pattern.FindAllStringSubmatchIndex(s.text, -1) {
@@ -125,34 +125,34 @@ func (p *Program) defaults(s *source) {
 		}
 		variable, value := part(2)+part(4), part(3)+part(5)
 		name := strings.ToLower(variable)
-		if !slices.ContainsFunc(p.settings, func(d Declared) bool { return d.Parameter == name }) {
-			p.settings = append(p.settings, Declared{name, &Option{Name: variable, Type: part(1), Default: value, File: s.name, Line: s.line(at[0])}})
+		if !slices.ContainsFunc(p.tunables, func(d Declared) bool { return d.Parameter == name }) {
+			p.tunables = append(p.tunables, Declared{name, &Option{Name: variable, Type: part(1), Default: value, File: s.name, Line: s.lineAt(at[0])}})
 		}
 	}
 }
 
-// parsesInto matches where Python reads the arguments: into which variable, and with which parser.
-var parsesInto = lazyregexp.New(`(?m)^[ \t]*(\w+)[ \t]*=[ \t]*(\w+)\.parse_args\(`)
+// parseArgsCall matches where Python reads the arguments: into which variable, and with which parser.
+var parseArgsCall = lazyregexp.New(`(?m)^[ \t]*(\w+)[ \t]*=[ \t]*(\w+)\.parse_args\(`)
 
-// asOptions remembers how to make an option of each constant that stands once behind the reading of the arguments.
-func (p *Program) asOptions(s *source) {
-	read := parsesInto().FindStringSubmatchIndex(s.code())
+// planOptionEdits remembers how to make an option of each constant that stands once behind the reading of the arguments.
+func (p *Program) planOptionEdits(s *source) {
+	read := parseArgsCall().FindStringSubmatchIndex(s.code())
 	if read == nil {
 		return
 	}
 	args, parser := s.code()[read[2]:read[3]], s.code()[read[4]:read[5]]
-	p.replace = map[string]change{}
+	p.constantChanges = map[string]sourceChange{}
 	for _, c := range s.constants() {
 		name := strings.ToLower(c.name)
-		if _, twice := p.replace[name]; twice || c.at < read[0] {
-			p.replace[name] = change{}
+		if _, twice := p.constantChanges[name]; twice || c.offset < read[0] {
+			p.constantChanges[name] = sourceChange{}
 			continue
 		}
-		p.offer(s, c)
+		p.addTunableConstant(s, c)
 		option := fmt.Sprintf("%s.add_argument(\"--%s\", type=%s, default=%s)", parser, name, c.kind, c.value)
-		e := s.edit(c, args+"."+name, s.function(read[0]) < 0 || s.function(read[0]) == s.function(c.at)) // another function does not know the variable
-		e.option, e.before = option, s.line(read[2])
-		p.replace[name] = change{fmt.Sprintf("put `%s` before line %d, and write `%s` in place of %s in line %d", option, e.before, e.new[len(c.key):], c.value, s.line(c.at)), e}
+		e := s.constantEdit(c, args+"."+name, s.enclosingDefinition(read[0]) < 0 || s.enclosingDefinition(read[0]) == s.enclosingDefinition(c.offset)) // another function does not know the variable
+		e.option, e.optionLine = option, s.lineAt(read[2])
+		p.constantChanges[name] = sourceChange{fmt.Sprintf("put `%s` before line %d, and write `%s` in place of %s in line %d", option, e.optionLine, e.new[len(c.key):], c.value, s.lineAt(c.offset)), e}
 	}
 }
 
@@ -160,10 +160,10 @@ func (p *Program) asOptions(s *source) {
 func (p *Program) Add(names []string) string {
 	var all []string
 	for _, name := range names {
-		if p.replace[strings.ToLower(name)].advice == "" {
+		if p.constantChanges[strings.ToLower(name)].advice == "" {
 			return "add it to the script"
 		}
-		all = append(all, p.replace[strings.ToLower(name)].advice)
+		all = append(all, p.constantChanges[strings.ToLower(name)].advice)
 	}
 	return strings.Join(all, ". Also ")
 }

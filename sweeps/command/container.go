@@ -7,22 +7,22 @@ import (
 )
 
 var (
-	// engine matches the commands whose containers inherit no variables.
-	engine = lazyregexp.New(`(?:^|[\s/;&(])((?:docker|podman)(?: container)? run)\s`)
+	// containerEngine matches the commands whose containers inherit no variables.
+	containerEngine = lazyregexp.New(`(?:^|[\s/;&(])((?:docker|podman)(?: container)? run)\s`)
 	// cleanEnv matches the options of Apptainer with that effect. The short forms count only before the first other word, since a script
 	// may have such options too.
 	cleanEnv = lazyregexp.New(`(?:^|[\s/;&(])(?:apptainer|singularity) (?:exec|run) (?:(?:.* )?(--cleanenv|--containall|--compat)|(?:-\S+ )*(-[eC]))\s`)
-	// forwarding matches the signs that the user has taken care of the variables.
-	forwarding = lazyregexp.New(`(?:CUDA|ROCR)_VISIBLE_DEVICES|SWATH_|--env-host`)
+	// envForwarding matches the signs that the user has taken care of the variables.
+	envForwarding = lazyregexp.New(`(?:CUDA|ROCR)_VISIBLE_DEVICES|SWATH_|--env-host`)
 )
 
 // IsolatingContainer returns the words of a command that start a container without the trial's variables, or "".
 func IsolatingContainer(command []string) string {
 	line := strings.Join(strings.Fields(strings.Join(command, " ")), " ")
-	if forwarding().MatchString(line) {
+	if envForwarding().MatchString(line) {
 		return ""
 	}
-	if m := engine().FindStringSubmatch(line); m != nil {
+	if m := containerEngine().FindStringSubmatch(line); m != nil {
 		return m[1]
 	}
 	if m := cleanEnv().FindStringSubmatch(line); m != nil {

@@ -24,7 +24,7 @@ func (p *Program) OptionFor(task *sweeps.Task, name string) string {
 		return ""
 	case o != nil:
 		return o.Name
-	case slices.Contains(p.known, underscored(name)):
+	case slices.Contains(p.mentionedOptions, withUnderscores(name)):
 		return "--" + name
 	}
 	return ""

@@ -15,47 +15,47 @@ import (
 //	  --fast      skip the test
 
 var (
-	help = lazyregexp.New(`(?is)\busage:(.*?)(?:"""|'''|["'])`)
-	// described matches an option and the name of its value.
-	described = lazyregexp.New(`(--?[A-Za-z][\w-]*)(?:[= ](<[^>]+>|[A-Z][A-Z_]*\b))?`)
-	argument  = lazyregexp.New(`^(?:<([^>]+)>|([A-Z][A-Z_]+))$`)
+	usageText = lazyregexp.New(`(?is)\busage:(.*?)(?:"""|'''|["'])`)
+	// usageOption matches an option and the name of its value.
+	usageOption   = lazyregexp.New(`(--?[A-Za-z][\w-]*)(?:[= ](<[^>]+>|[A-Z][A-Z_]*\b))?`)
+	usageArgument = lazyregexp.New(`^(?:<([^>]+)>|([A-Z][A-Z_]+))$`)
 )
 
-// documented reads the options from a program's help. It reports whether the program does so itself.
-func (p *Program) documented(source string) bool {
+// readDocoptUsage reads the options from a program's help. It reports whether the program does so itself.
+func (p *Program) readDocoptUsage(source string) bool {
 	if !strings.Contains(source, "docopt(") {
 		return false
 	}
-	m := help().FindStringSubmatch(source)
+	m := usageText().FindStringSubmatch(source)
 	if m == nil {
 		return true
 	}
 	usages, descriptions, _ := strings.Cut(strings.TrimSpace(m[1]), "\n\n")
 	for line := range strings.Lines(descriptions) {
 		text, _, _ := strings.Cut(strings.TrimSpace(line), "  ") // what follows describes it
-		options := described().FindAllStringSubmatch(text, -1)
+		options := usageOption().FindAllStringSubmatch(text, -1)
 		if !strings.HasPrefix(text, "-") || len(options) == 0 {
 			continue
 		}
-		name := slices.MaxFunc(options, func(a, b []string) int { return dashes(a[1]) - dashes(b[1]) })[1]
+		name := slices.MaxFunc(options, func(a, b []string) int { return countLeadingDashes(a[1]) - countLeadingDashes(b[1]) })[1]
 		takes := slices.ContainsFunc(options, func(m []string) bool { return m[2] != "" })
 		for _, m := range options {
-			p.add(m[1], option(name, takes), "")
+			p.addOption(m[1], newOption(name, takes), "")
 		}
 	}
 	for line := range strings.Lines(usages) {
 		sub := ""
 		for i, word := range strings.Fields(line) {
-			switch m := argument().FindStringSubmatch(word); {
+			switch m := usageArgument().FindStringSubmatch(word); {
 			case i == 0 || strings.HasPrefix(word, "["):
-			case m != nil && len(p.places) < i:
-				p.add(m[1]+m[2], Option{Name: m[1] + m[2], Place: true}, "")
+			case m != nil && len(p.positionals) < i:
+				p.addOption(m[1]+m[2], Option{Name: m[1] + m[2], Place: true}, "")
 			case sub == "" && literalWord().MatchString(word):
 				sub = word
 			}
 		}
-		for _, m := range described().FindAllStringSubmatch(line, -1) {
-			p.add(m[1], option(m[1], strings.Contains(m[0], "=")), sub) // a value behind a space is an argument of its own
+		for _, m := range usageOption().FindAllStringSubmatch(line, -1) {
+			p.addOption(m[1], newOption(m[1], strings.Contains(m[0], "=")), sub) // a value behind a space is an argument of its own
 		}
 	}
 	return true

@@ -24,17 +24,17 @@ func (p *Program) Configured(script string, given []string, read func(file strin
 	}
 	switch flag := p.ConfigFlag(); {
 	case p.hydra.name != "":
-		c := composition{dir: path.Join(path.Dir(script), p.hydra.dir), read: read, choices: chosen}
+		c := hydraComposition{dir: path.Join(path.Dir(script), p.hydra.dir), read: read, choices: chosen}
 		c.load(p.hydra.name, "", "", 0)
 		return c.options
 	case flag != "":
-		file, _, _ := strings.Cut(cmp.Or(chosen[flag], strings.Join(texts(p.option(flag).Default), "")), ":") // a colon precedes an argument
+		file, _, _ := strings.Cut(cmp.Or(chosen[flag], strings.Join(stringLiterals(p.option(flag).Default), "")), ":") // a colon precedes an argument
 		for _, file := range []string{file, path.Join(path.Dir(script), file)} {
 			if text, err := read(file); err == nil {
-				return configDict(flag, &source{name: file, text: string(text)})
+				return configDictOptions(flag, &source{name: file, text: string(text)})
 			}
 		}
-	case p.trains != "": // LightningCLI adds these itself
+	case p.trainSubcommand != "": // LightningCLI adds these itself
 		return []Declared{
 			{"trainer.default_root_dir", &Option{Name: "--trainer.default_root_dir", Default: "None"}},
 			{"ckpt_path", &Option{Name: "--ckpt_path", Default: "None"}},
@@ -56,15 +56,15 @@ func (p *Program) ConfigFlag() string {
 // hydraConfig is the primary config of a Hydra program. dir is relative to the script.
 type hydraConfig struct{ dir, name string }
 
-// findHydra reads the arguments of @hydra.main.
-func findHydra(s *source) (c hydraConfig) {
+// findHydraConfig reads the arguments of @hydra.main.
+func findHydraConfig(s *source) (c hydraConfig) {
 	const mark = "hydra.main("
 	at := strings.Index(s.code(), mark)
 	if at < 0 {
 		return c
 	}
-	for i, f := range s.list(at + len(mark)) {
-		value := strings.Join(texts(f.value), "/") // also for os.path.join("..", "conf")
+	for i, f := range s.parseFields(at + len(mark)) {
+		value := strings.Join(stringLiterals(f.value), "/") // also for os.path.join("..", "conf")
 		switch {
 		case f.name == "config_path", f.name == "" && i == 0:
 			c.dir = value
@@ -75,8 +75,8 @@ func findHydra(s *source) (c hydraConfig) {
 	return c
 }
 
-// composition merges Hydra's config files in the order of their defaults lists.
-type composition struct {
+// hydraComposition merges Hydra's config files in the order of their defaults lists.
+type hydraComposition struct {
 	dir     string
 	read    func(file string) ([]byte, error)
 	choices map[string]string // the selected file of a config group, by the group's path
@@ -86,7 +86,7 @@ type composition struct {
 var packageHeader = lazyregexp.New(`(?m)^#[ \t]*@package[ \t]+(\S+)`)
 
 // load merges a file of a config group at the key pkg. A file that cannot be read adds nothing: Hydra reports it, or finds it elsewhere.
-func (c *composition) load(name, group, pkg string, depth int) {
+func (c *hydraComposition) load(name, group, pkg string, depth int) {
 	file := path.Join(c.dir, group, strings.TrimSuffix(name, ".yaml")+".yaml")
 	text, err := c.read(file)
 	var document yaml.Node
@@ -102,8 +102,8 @@ func (c *composition) load(name, group, pkg string, depth int) {
 	for _, entry := range header.Defaults {
 		choice, _ := entry.(map[string]any)
 		for key, option := range choice {
-			if key, is := strings.CutPrefix(key, "override "); is && c.choices[subgroup(group, key)] == "" {
-				c.choices[subgroup(group, key)] = Python(option)
+			if key, is := strings.CutPrefix(key, "override "); is && c.choices[subgroupPath(group, key)] == "" {
+				c.choices[subgroupPath(group, key)] = Python(option)
 			}
 		}
 	}
@@ -114,12 +114,12 @@ func (c *composition) load(name, group, pkg string, depth int) {
 		switch entry := entry.(type) {
 		case string:
 			if entry == "_self_" {
-				c.add(file, pkg, root, true)
+				c.mergeScalars(file, pkg, root, true)
 				continue
 			}
 			entry, at, _ := strings.Cut(entry, "@")
 			dir, name := path.Split(entry)
-			c.load(name, subgroup(group, dir), joinKeys(pkg, cmp.Or(at, dir)), depth+1)
+			c.load(name, subgroupPath(group, dir), joinKeys(pkg, cmp.Or(at, dir)), depth+1)
 		case map[string]any:
 			for key, option := range entry {
 				c.loadGroup(strings.TrimPrefix(key, "optional "), option, group, pkg, depth)
@@ -129,22 +129,22 @@ func (c *composition) load(name, group, pkg string, depth int) {
 }
 
 // loadGroup merges an entry of a defaults list, such as model: small.
-func (c *composition) loadGroup(key string, option any, group, pkg string, depth int) {
+func (c *hydraComposition) loadGroup(key string, option any, group, pkg string, depth int) {
 	key, at, _ := strings.Cut(key, "@")
-	sub := subgroup(group, key)
+	sub := subgroupPath(group, key)
 	if strings.HasPrefix(key, "override ") || strings.HasPrefix(sub+"/", "hydra/") {
 		return
 	}
 	if choice := c.choices[sub]; choice != "" {
 		option = choice
 	}
-	for _, name := range (&Program{}).words(option) {
+	for _, name := range (&Program{}).formatWords(option) {
 		c.load(name, sub, joinKeys(pkg, cmp.Or(at, key)), depth+1)
 	}
 }
 
-// subgroup returns the path of a config group that a file of another group names.
-func subgroup(group, name string) string {
+// subgroupPath returns the path of a config group that a file of another group names.
+func subgroupPath(group, name string) string {
 	if strings.HasPrefix(name, "/") {
 		group = ""
 	}
@@ -160,8 +160,8 @@ func joinKeys(key, more string) string {
 	return strings.Trim(key+"."+more, ".")
 }
 
-// add merges the scalars of a mapping. It omits Hydra's own keys, and values that refer to other keys.
-func (c *composition) add(file, key string, node *yaml.Node, top bool) {
+// mergeScalars merges the scalars of a mapping. It omits Hydra's own keys, and values that refer to other keys.
+func (c *hydraComposition) mergeScalars(file, key string, node *yaml.Node, top bool) {
 	for i := 0; node.Kind == yaml.MappingNode && i+1 < len(node.Content); i += 2 {
 		own, value := node.Content[i].Value, node.Content[i+1]
 		name := joinKeys(key, own)
@@ -170,7 +170,7 @@ func (c *composition) add(file, key string, node *yaml.Node, top bool) {
 			continue
 		}
 		if value.Kind != yaml.ScalarNode {
-			c.add(file, name, value, false)
+			c.mergeScalars(file, name, value, false)
 			continue
 		}
 		c.options = slices.DeleteFunc(c.options, func(d Declared) bool { return d.Parameter == name })
@@ -193,17 +193,17 @@ func (c *composition) add(file, key string, node *yaml.Node, top bool) {
 }
 
 var (
-	// chained matches the targets of an assignment, as in config.optim = optim = ConfigDict().
-	chained    = lazyregexp.New(`^\s*(?:[\w.]+[ \t]*=[ \t]*)+`)
-	dottedName = lazyregexp.New(`[A-Za-z_][\w.]*`)
-	returned   = lazyregexp.New(`(?s)\bdef get_config\(.*?\breturn[ \t]+(\w+)`)
-	// mapping matches the beginning of an expression whose keyword arguments or entries are keys.
-	mapping = lazyregexp.New(`^(?:(?:[\w.]*ConfigDict|[\w.]*create|dict)\(|\{)`)
+	// assignmentTargets matches the targets of an assignment, as in config.optim = optim = ConfigDict().
+	assignmentTargets = lazyregexp.New(`^\s*(?:[\w.]+[ \t]*=[ \t]*)+`)
+	dottedName        = lazyregexp.New(`[A-Za-z_][\w.]*`)
+	returnedConfig    = lazyregexp.New(`(?s)\bdef get_config\(.*?\breturn[ \t]+(\w+)`)
+	// mappingStart matches the beginning of an expression whose keyword arguments or entries are keys.
+	mappingStart = lazyregexp.New(`^(?:(?:[\w.]*ConfigDict|[\w.]*create|dict)\(|\{)`)
 )
 
-// configDict returns the constants that a config file of ml_collections assigns, as options below a flag.
-func configDict(flag string, s *source) (options []Declared) {
-	root := returned().FindStringSubmatch(s.code())
+// configDictOptions returns the constants that a config file of ml_collections assigns, as options below a flag.
+func configDictOptions(flag string, s *source) (options []Declared) {
+	root := returnedConfig().FindStringSubmatch(s.code())
 	if root == nil {
 		return nil
 	}
@@ -214,22 +214,22 @@ func configDict(flag string, s *source) (options []Declared) {
 	var entries []entry
 	aliases := map[string]string{} // the key that a variable stands for
 	for _, at := range s.statements() {
-		head := chained().FindString(s.code()[at[0]:at[1]])
+		head := assignmentTargets().FindString(s.code()[at[0]:at[1]])
 		names := dottedName().FindAllString(head, -1)
 		if len(names) == 0 {
 			continue
 		}
-		value := field{value: s.trimmed(at[0]+len(head), at[1]), from: at[0] + len(head), to: at[1]}
+		value := field{value: s.trimmedText(at[0]+len(head), at[1]), from: at[0] + len(head), to: at[1]}
 		key := names[max(0, slices.IndexFunc(names, func(name string) bool { return strings.Contains(name, ".") }))]
 		for _, name := range append(names, value.value) {
-			if name != key && name != root[1] && word().FindString(name) == name {
+			if name != key && name != root[1] && identifier().FindString(name) == name {
 				aliases[name] = key
 			}
 		}
 		if len(names) == 1 && !strings.Contains(key, ".") && dottedName().FindString(value.value) == value.value { // optim = config.optim
 			aliases[key] = value.value
 		}
-		if strings.Contains(key, ".") || mapping().MatchString(value.value) {
+		if strings.Contains(key, ".") || mappingStart().MatchString(value.value) {
 			entries = append(entries, entry{key, value})
 		}
 	}
@@ -251,18 +251,18 @@ func configDict(flag string, s *source) (options []Declared) {
 func (s *source) addKeys(options []Declared, key string, f field) []Declared {
 	if kind := literalType(f.value); kind != "" {
 		options = slices.DeleteFunc(options, func(d Declared) bool { return d.Parameter == key })
-		return append(options, Declared{key, &Option{Name: "--" + key, Type: kind, Default: f.value, File: s.name, Line: s.line(f.from)}})
+		return append(options, Declared{key, &Option{Name: "--" + key, Type: kind, Default: f.value, File: s.name, Line: s.lineAt(f.from)}})
 	}
-	open := mapping().FindString(f.value)
+	open := mappingStart().FindString(f.value)
 	if open == "" {
 		return options
 	}
-	for _, inner := range s.list(f.from + strings.Index(s.text[f.from:f.to], f.value) + len(open)) {
-		if colon := s.end(inner.from, ":,"); open == "{" && colon < inner.to {
-			name := strings.Join(texts(s.trimmed(inner.from, colon)), "")
-			inner = field{name: name, value: s.trimmed(colon+1, inner.to), from: colon + 1, to: inner.to}
+	for _, inner := range s.parseFields(f.from + strings.Index(s.text[f.from:f.to], f.value) + len(open)) {
+		if colon := s.expressionEnd(inner.from, ":,"); open == "{" && colon < inner.to {
+			name := strings.Join(stringLiterals(s.trimmedText(inner.from, colon)), "")
+			inner = field{name: name, value: s.trimmedText(colon+1, inner.to), from: colon + 1, to: inner.to}
 		}
-		if inner.name != "" || mapping().MatchString(inner.value) {
+		if inner.name != "" || mappingStart().MatchString(inner.value) {
 			options = s.addKeys(options, joinKeys(key, inner.name), inner)
 		}
 	}

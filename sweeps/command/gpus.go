@@ -36,7 +36,7 @@ func Launched(line []string) Launch {
 			flag = launchers[path.Base(word)]
 		case strings.HasSuffix(word, ".py"): // the remaining options are the script's
 			flag = ""
-		case flag != "" && underscored(name) == "__"+flag:
+		case flag != "" && withUnderscores(name) == "__"+flag:
 			if !joined && i+1 < len(words) {
 				value = words[i+1]
 				word += " " + value
@@ -58,17 +58,17 @@ type Selection struct {
 const visibleDevices = `((?:CUDA|HIP|ROCR)_VISIBLE_DEVICES)`
 
 var (
-	// selects matches an assignment to the variable in Python, R, Julia or a shell script. setdefault keeps the worker's value, and is not matched.
-	selects = lazyregexp.New(`(?:(?:environ|ENV)\[\s*["']` + visibleDevices + `["']\s*\]\s*=([^=].*)|(?:putenv\(|environ\.update\(\s*\{)\s*["']` +
+	// gpuAssignment matches an assignment to the variable in Python, R, Julia or a shell script. setdefault keeps the worker's value, and is not matched.
+	gpuAssignment = lazyregexp.New(`(?:(?:environ|ENV)\[\s*["']` + visibleDevices + `["']\s*\]\s*=([^=].*)|(?:putenv\(|environ\.update\(\s*\{)\s*["']` +
 		visibleDevices + `["']\s*[,:](.*)|(?:environ\.update\(|Sys\.setenv\(|%env\s)\s*` + visibleDevices + `\s*=(.*))`)
-	shellSelects = lazyregexp.New(`(?:^|[\s;&(])` + visibleDevices + `=(\S*)`)
+	shellGPUAssignment = lazyregexp.New(`(?:^|[\s;&(])` + visibleDevices + `=(\S*)`)
 	// ifUnset matches a test for whether the variable is set already.
 	ifUnset = lazyregexp.New(`_VISIBLE_DEVICES["']\s+not\s+in\b|\bif\s+not\s+os\.\S+_VISIBLE_DEVICES|_VISIBLE_DEVICES["']\)\s+is\s+None|-z\s+\S*_VISIBLE_DEVICES`)
 )
 
 // SelectsGPUs returns the first place where a command or one of its program's files chooses GPUs itself. Variable is empty if there is none.
 func SelectsGPUs(items []string, files []Source) Selection {
-	if s, _ := selectionIn(strings.Join(items, " "), true); s.Variable != "" {
+	if s, _ := gpuSelectionIn(strings.Join(items, " "), true); s.Variable != "" {
 		s.Where = "the command"
 		return s
 	}
@@ -79,7 +79,7 @@ func SelectsGPUs(items []string, files []Source) Selection {
 		}
 		if n := parseNotebook(f.Text); n != nil {
 			for cell, code := range n.cells {
-				if s, _ := selectionIn(code.text, false); s.Variable != "" {
+				if s, _ := gpuSelectionIn(code.text, false); s.Variable != "" {
 					s.Where = fmt.Sprintf("cell %d of %s", cell+1, f.Name)
 					return s
 				}
@@ -89,7 +89,7 @@ func SelectsGPUs(items []string, files []Source) Selection {
 		if i > 0 && Calls(files[0]) == nil { // an imported module
 			text, _, _ = strings.Cut(text, "\nif __name__ ==")
 		}
-		if s, line := selectionIn(text, Calls(f) != nil); s.Variable != "" {
+		if s, line := gpuSelectionIn(text, Calls(f) != nil); s.Variable != "" {
 			s.Where = fmt.Sprintf("%s:%d", f.Name, line)
 			return s
 		}
@@ -97,11 +97,11 @@ func SelectsGPUs(items []string, files []Source) Selection {
 	return Selection{}
 }
 
-// selectionIn returns the first assignment that ignores the variable's earlier value, and its line.
-func selectionIn(text string, shell bool) (s Selection, line int) {
-	pattern, lines := selects(), strings.Split(text, "\n")
+// gpuSelectionIn returns the first assignment that ignores the variable's earlier value, and its line.
+func gpuSelectionIn(text string, shell bool) (s Selection, line int) {
+	pattern, lines := gpuAssignment(), strings.Split(text, "\n")
 	if shell {
-		pattern = shellSelects()
+		pattern = shellGPUAssignment()
 	}
 	for i, code := range lines {
 		code, _, _ = strings.Cut(code, "#")

@@ -13,130 +13,130 @@ import (
 
 // library is a library that determines how a program takes its parameters.
 type library struct {
-	mark   string // the code that shows its use
-	style  style
-	before string // the word that the parameters follow
-	makes  *maker
-	trains string // the subcommand that trains
+	marker          string // the code that shows its use
+	style           argumentStyle
+	leadingWord     string // the word that the parameters follow
+	rules           *optionRules
+	trainSubcommand string // the subcommand that trains
 }
 
-// maker says how a library makes options of the functions and classes that it is given.
-type maker struct {
-	hyphens  bool   // --the-name for the_name
-	places   bool   // what has no default is an argument by position
-	switches bool   // --name and --no-name, for what has a default of true or false
-	toggles  bool   // --name changes this default
-	lists    Amount // of what a list takes
-	methods  bool   // the methods of a class are subcommands
-	groups   bool   // a field whose type is a class becomes --field.name
+// optionRules says how a library makes options of the functions and classes that it is given.
+type optionRules struct {
+	hyphens        bool   // --the-name for the_name
+	hasPositionals bool   // what has no default is an argument by position
+	switches       bool   // --name and --no-name, for what has a default of true or false
+	toggles        bool   // --name changes this default
+	listArity      Amount // of what a list takes
+	methods        bool   // the methods of a class are subcommands
+	groups         bool   // a field whose type is a class becomes --field.name
 	// roots are the groups of the classes that the library is given, in order. The parameters of their __init__ are the options.
 	roots []string
 }
 
 var (
-	typer = &maker{hyphens: true, places: true, switches: true, lists: Repeated}
-	plain = &maker{lists: Many}
+	typerRules     = &optionRules{hyphens: true, hasPositionals: true, switches: true, listArity: Repeated}
+	dataclassRules = &optionRules{listArity: Many}
 )
 
 // libraries are in the order in which they decide.
 var libraries = []library{
-	{mark: "hydra.main(", style: override},
-	{mark: "OmegaConf.from_cli(", style: override},
-	{mark: ".from_dotlist(", style: override},
-	{mark: ".merge_from_list(", style: pair},
-	{mark: "LightningCLI(", style: dottedKey, makes: &maker{roots: []string{"model.", "data."}}, trains: "fit"},
-	{mark: "auto_cli(", style: dottedKey, makes: &maker{places: true, groups: true}},
-	{mark: "CLI(", style: dottedKey, makes: &maker{places: true, groups: true}}, // its earlier name
-	{mark: "jsonargparse", style: dottedKey},
-	{mark: "tyro.cli(", style: dottedFlag, makes: &maker{hyphens: true, switches: true, lists: Many, groups: true}},
-	{mark: "typer.run(", style: dashed, makes: typer},
-	{mark: "typer.Typer(", style: dashed}, // its functions have decorators
-	{mark: "sacred", style: key, before: "with"},
-	{mark: "(FlowSpec):", before: "run"},
-	{mark: "fire.Fire(", makes: &maker{methods: true}},
-	{mark: "HfArgumentParser(", makes: plain},
-	{mark: "TrlParser(", makes: plain},
-	{mark: ".add_arguments(", makes: plain}, // simple_parsing
-	{mark: "(Tap):", makes: &maker{toggles: true, lists: Many}},
+	{marker: "hydra.main(", style: styleHydra},
+	{marker: "OmegaConf.from_cli(", style: styleHydra},
+	{marker: ".from_dotlist(", style: styleHydra},
+	{marker: ".merge_from_list(", style: stylePair},
+	{marker: "LightningCLI(", style: styleDottedKey, rules: &optionRules{roots: []string{"model.", "data."}}, trainSubcommand: "fit"},
+	{marker: "auto_cli(", style: styleDottedKey, rules: &optionRules{hasPositionals: true, groups: true}},
+	{marker: "CLI(", style: styleDottedKey, rules: &optionRules{hasPositionals: true, groups: true}}, // its earlier name
+	{marker: "jsonargparse", style: styleDottedKey},
+	{marker: "tyro.cli(", style: styleDottedFlag, rules: &optionRules{hyphens: true, switches: true, listArity: Many, groups: true}},
+	{marker: "typer.run(", style: styleDashed, rules: typerRules},
+	{marker: "typer.Typer(", style: styleDashed}, // its functions have decorators
+	{marker: "sacred", style: styleKeyValue, leadingWord: "with"},
+	{marker: "(FlowSpec):", leadingWord: "run"},
+	{marker: "fire.Fire(", rules: &optionRules{methods: true}},
+	{marker: "HfArgumentParser(", rules: dataclassRules},
+	{marker: "TrlParser(", rules: dataclassRules},
+	{marker: ".add_arguments(", rules: dataclassRules}, // simple_parsing
+	{marker: "(Tap):", rules: &optionRules{toggles: true, listArity: Many}},
 }
 
-// uses finds the libraries that a file uses. files are all files of the program.
-func (p *Program) uses(s *source, files []*source) (reads bool) {
+// detectLibraries finds the libraries that a file uses. files are all files of the program.
+func (p *Program) detectLibraries(s *source, files []*source) (reads bool) {
 	code := s.code()
 	for _, l := range libraries {
-		for before, after, used := strings.Cut(code, l.mark); used; before, after, used = strings.Cut(after, l.mark) {
-			if word().MatchString(l.mark[:1]) && endsInWord().MatchString(before) { // CLI( is no part of LightningCLI(
+		for before, after, used := strings.Cut(code, l.marker); used; before, after, used = strings.Cut(after, l.marker) {
+			if identifier().MatchString(l.marker[:1]) && endsInWord().MatchString(before) { // CLI( is no part of LightningCLI(
 				continue
 			}
 			if !reads {
 				p.style = l.style
-				p.before = l.before
+				p.leadingWord = l.leadingWord
 				reads = true
 			}
-			if l.makes == nil {
+			if l.rules == nil {
 				break
 			}
 			at := len(code) - len(after)
-			given := code[at:s.end(at, "")]
-			if l.mark[0] == '(' { // the class names the library
+			given := code[at:s.expressionEnd(at, "")]
+			if l.marker[0] == '(' { // the class names the library
 				given = code[strings.LastIndexByte(code[:at], '\n')+1 : at]
 			}
-			m := making{p, l.makes, files, 0}
+			m := optionBuilder{p, l.rules, files, 0}
 			if len(m.roots) > 0 {
-				p.trains = l.trains
+				p.trainSubcommand = l.trainSubcommand
 				if strings.Contains(strings.ReplaceAll(given, " ", ""), "run=False") {
-					p.trains = ""
+					p.trainSubcommand = ""
 				}
-				for i, class := range s.list(at) {
+				for i, class := range s.parseFields(at) {
 					if i < len(m.roots) {
-						m.define(class.value, m.roots[i])
+						m.addOptionsOf(class.value, m.roots[i])
 					}
 				}
 				continue
 			}
-			names := word().FindAllString(given, -1)
-			if l.makes == plain { // it takes a list of classes
-				names = s.withAssigned(names, at)
+			names := identifier().FindAllString(given, -1)
+			if l.rules == dataclassRules { // it takes a list of classes
+				names = s.withAssignedNames(names, at)
 			}
 			for _, name := range names {
-				m.define(name, "")
+				m.addOptionsOf(name, "")
 			}
 			// The library's own class has no options.
-			p.imported = slices.DeleteFunc(p.imported, func(name string) bool { return "("+name+"):" == l.mark })
+			p.importedClasses = slices.DeleteFunc(p.importedClasses, func(name string) bool { return "("+name+"):" == l.marker })
 			if given == "" { // fire takes all functions of the file
-				m.functions(s, false)
+				m.addSubcommands(s, false)
 			}
 		}
 	}
-	for _, name := range s.subclassedParsers() {
-		making{p, plain, files, 0}.define(name, "")
+	for _, name := range s.customParserClasses() {
+		optionBuilder{p, dataclassRules, files, 0}.addOptionsOf(name, "")
 		reads = true
 	}
 	return reads
 }
 
-// making is the making of options for a program.
-type making struct {
+// optionBuilder is the making of options for a program.
+type optionBuilder struct {
 	*Program
-	*maker
+	*optionRules
 	files []*source
 	depth int // how many classes are within or below each other
 }
 
 var (
-	// headed matches the head of a function or a class, up to where its parameters or its body begin.
-	headed = lazyregexp.New(`(?m)^([ \t]*)(?:async )?(def|class) (\w+)[ \t]*[(:]`)
-	// outside matches the first line that does not belong to a class.
-	outside = lazyregexp.New(`\n[^\s)]|$`)
-	// typed matches the beginning of a field with a type.
-	typed      = lazyregexp.New(`(?m)^([ \t]+)\w+[ \t]*:`)
-	endsInWord = lazyregexp.New(`\w$`)
-	isClass    = lazyregexp.New(`^_?[A-Z]\w+$`)
-	lists      = lazyregexp.New(`(?i)\b(?:list|sequence|set)\b`)
+	// definitionHead matches the head of a function or a class, up to where its parameters or its body begin.
+	definitionHead = lazyregexp.New(`(?m)^([ \t]*)(?:async )?(def|class) (\w+)[ \t]*[(:]`)
+	// classEnd matches the first line that does not belong to a class.
+	classEnd = lazyregexp.New(`\n[^\s)]|$`)
+	// annotatedField matches the beginning of a field with a type.
+	annotatedField = lazyregexp.New(`(?m)^([ \t]+)\w+[ \t]*:`)
+	endsInWord     = lazyregexp.New(`\w$`)
+	className      = lazyregexp.New(`^_?[A-Z]\w+$`)
+	listType       = lazyregexp.New(`(?i)\b(?:list|sequence|set)\b`)
 )
 
-// define makes options of the function or the class that has a name, if the program has one. group begins the options' names.
-func (m making) define(name, group string) bool {
+// addOptionsOf makes options of the function or the class that has a name, if the program has one. group begins the options' names.
+func (m optionBuilder) addOptionsOf(name, group string) bool {
 	m.depth++
 	if m.depth > 5 {
 		return false
@@ -145,63 +145,63 @@ func (m making) define(name, group string) bool {
 		if !strings.Contains(s.text, " "+name) {
 			continue
 		}
-		for _, at := range headed().FindAllStringSubmatchIndex(s.code(), -1) {
+		for _, at := range definitionHead().FindAllStringSubmatchIndex(s.code(), -1) {
 			if s.code()[at[6]:at[7]] != name {
 				continue
 			}
 			if s.code()[at[4]:at[5]] == "def" {
-				m.parameters(s, s.list(at[1]), group, "")
+				m.addFieldOptions(s, s.parseFields(at[1]), group, "")
 				return true
 			}
 			m.addClassOptions(s, at[1], name, group)
 			return true
 		}
 	}
-	if isClass().MatchString(name) && !m.methods && len(m.roots) == 0 && !slices.Contains(m.imported, name) {
-		m.imported = append(m.imported, name)
+	if className().MatchString(name) && !m.methods && len(m.roots) == 0 && !slices.Contains(m.importedClasses, name) {
+		m.importedClasses = append(m.importedClasses, name)
 	}
 	return false
 }
 
 // addClassOptions makes options of a class and its bases. start is the offset after the bracket or colon that follows its name.
-func (m making) addClassOptions(s *source, start int, name, group string) {
+func (m optionBuilder) addClassOptions(s *source, start int, name, group string) {
 	inherit := func() {
-		for _, base := range word().FindAllString(s.code()[start:s.end(start, "\n")], -1) {
-			m.incomplete = m.incomplete || base == name // it extends another module's class of the same name
-			m.define(base, group)
+		for _, base := range identifier().FindAllString(s.code()[start:s.expressionEnd(start, "\n")], -1) {
+			m.isIncomplete = m.isIncomplete || base == name // it extends another module's class of the same name
+			m.addOptionsOf(base, group)
 		}
 	}
-	if m.maker.places { // arguments by position begin with those of the bases
+	if m.optionRules.hasPositionals { // arguments by position begin with those of the bases
 		inherit()
 	}
-	class := s.part(start, start+outside().FindStringIndex(s.code()[start:])[0])
+	class := s.slice(start, start+classEnd().FindStringIndex(s.code()[start:])[0])
 	if m.methods {
-		m.functions(class, true)
+		m.addSubcommands(class, true)
 	}
 	var fields []field
 	indent := ""
-	for _, at := range typed().FindAllStringSubmatchIndex(class.code(), -1) {
+	for _, at := range annotatedField().FindAllStringSubmatchIndex(class.code(), -1) {
 		indent = cmp.Or(indent, class.code()[at[2]:at[3]])
 		if indent == class.code()[at[2]:at[3]] {
-			fields = append(fields, class.field(at[3], class.end(at[3], "\n")))
+			fields = append(fields, class.parseField(at[3], class.expressionEnd(at[3], "\n")))
 		}
 	}
-	m.parameters(class, fields, group, "")
-	for _, at := range headed().FindAllStringSubmatchIndex(class.code(), -1) {
+	m.addFieldOptions(class, fields, group, "")
+	for _, at := range definitionHead().FindAllStringSubmatchIndex(class.code(), -1) {
 		if len(m.roots) > 0 && class.code()[at[6]:at[7]] == "__init__" {
-			m.parameters(class, class.list(at[1]), group, "")
+			m.addFieldOptions(class, class.parseFields(at[1]), group, "")
 		}
 	}
-	if !m.maker.places { // the first default counts
+	if !m.optionRules.hasPositionals { // the first default counts
 		inherit()
 	}
 }
 
-// functions makes subcommands of the functions of a file, or of the methods of a class.
-func (m making) functions(s *source, methods bool) {
-	for _, at := range headed().FindAllStringSubmatchIndex(s.code(), -1) {
+// addSubcommands makes subcommands of the functions of a file, or of the methods of a class.
+func (m optionBuilder) addSubcommands(s *source, methods bool) {
+	for _, at := range definitionHead().FindAllStringSubmatchIndex(s.code(), -1) {
 		if name := s.code()[at[6]:at[7]]; (at[2] < at[3]) == methods && s.code()[at[4]:at[5]] == "def" && name[0] != '_' {
-			m.parameters(s, s.list(at[1]), "", name)
+			m.addFieldOptions(s, s.parseFields(at[1]), "", name)
 		}
 	}
 }
@@ -224,11 +224,11 @@ func fieldDefault(args []field) (value string) {
 	return value
 }
 
-// parameters makes an option of each parameter of a function, or of each field of a class.
-func (m making) parameters(s *source, fields []field, group, sub string) {
+// addFieldOptions makes an option of each parameter of a function, or of each field of a class.
+func (m optionBuilder) addFieldOptions(s *source, fields []field, group, sub string) {
 	for _, f := range fields {
 		if _, args, is := strings.Cut(s.code()[f.from:f.to], "ield("); is { // field(default=0.1)
-			f.value = fieldDefault(s.list(f.to - len(args)))
+			f.value = fieldDefault(s.parseFields(f.to - len(args)))
 			if f.value == noField {
 				continue
 			}
@@ -237,15 +237,15 @@ func (m making) parameters(s *source, fields []field, group, sub string) {
 		if name == "" { // it has neither a type nor a default
 			name = f.value
 		}
-		isInternal := s.installed && (name[0] == '_' || strings.Contains(f.kind, "ClassVar"))
-		if name == "self" || word().FindString(name) != name || isInternal {
+		isInternal := s.isInstalled && (name[0] == '_' || strings.Contains(f.kind, "ClassVar"))
+		if name == "self" || identifier().FindString(name) != name || isInternal {
 			continue
 		}
-		if m.groups && f.kind != "" && m.define(f.kind, group+name+".") {
+		if m.groups && f.kind != "" && m.addOptionsOf(f.kind, group+name+".") {
 			continue
 		}
-		isPositional := (m.maker.places && !given) || strings.Contains(f.kind, "Positional[")
-		o := Option{Name: "--" + group + name, Type: f.kind, File: s.name, Line: s.line(f.from), Installed: s.installed, Place: isPositional, Required: !given}
+		isPositional := (m.optionRules.hasPositionals && !given) || strings.Contains(f.kind, "Positional[")
+		o := Option{Name: "--" + group + name, Type: f.kind, File: s.name, Line: s.lineAt(f.from), Installed: s.isInstalled, Place: isPositional, Required: !given}
 		if m.hyphens {
 			o.Name = strings.ReplaceAll(o.Name, "_", "-")
 		}
@@ -254,27 +254,27 @@ func (m making) parameters(s *source, fields []field, group, sub string) {
 		}
 		isBool := strings.Contains(f.kind, "bool") || o.Default == "True" || o.Default == "False"
 		switch {
-		case lists().MatchString(f.kind):
-			o.Values = m.lists
-		case m.lists != One && strings.Contains(strings.ToLower(f.kind), "tuple["):
+		case listType().MatchString(f.kind):
+			o.Values = m.listArity
+		case m.listArity != One && strings.Contains(strings.ToLower(f.kind), "tuple["):
 			o.Values = Many
 		case isBool && m.toggles && o.Default == "True":
-			o.Switch = onOff("", o.Name)
+			o.Switch = booleanSwitch("", o.Name)
 		case isBool && m.toggles:
-			o.Switch = onOff(o.Name, "")
+			o.Switch = booleanSwitch(o.Name, "")
 		case isBool && m.switches && given:
-			o.Switch = onOff(o.Name, negated(o.Name))
+			o.Switch = booleanSwitch(o.Name, negateOption(o.Name))
 		}
 		code := s.code()[f.from:f.to]
-		if _, before, is := strings.Cut(code, "Option("); is && m.maker == typer {
+		if _, before, is := strings.Cut(code, "Option("); is && m.optionRules == typerRules {
 			o.Place = false
-			m.declare(o, name, sub, "Option", s.list(f.to-len(before)))
+			m.addDeclaredOption(o, name, sub, "Option", s.parseFields(f.to-len(before)))
 			continue
 		}
-		o.Place = o.Place || (m.maker == typer && strings.Contains(code, "Argument("))
-		if (m.maker == plain || m.maker == typer) && !strings.Contains(code, "default_factory") { // the others read None
+		o.Place = o.Place || (m.optionRules == typerRules && strings.Contains(code, "Argument("))
+		if (m.optionRules == dataclassRules || m.optionRules == typerRules) && !strings.Contains(code, "default_factory") { // the others read None
 			o.null = nullFormOf(o, nil)
 		}
-		m.add(group+name, o, sub)
+		m.addOption(group+name, o, sub)
 	}
 }

@@ -39,10 +39,10 @@ var macros = map[string]func(name string, value any) []string{
 		return []string{"--" + k + "=" + Python(v)}
 	},
 	"args_append_hydra": func(k string, v any) []string {
-		return dotted("+"+k, v)
+		return hydraOverrides("+"+k, v)
 	},
 	"args_override_hydra": func(k string, v any) []string {
-		return dotted("++"+k, v)
+		return hydraOverrides("++"+k, v)
 	},
 }
 
@@ -55,11 +55,11 @@ var envMacro = regexp.MustCompile(`\$\{envvar:([A-Z0-9_]*)\}`)
 // Macro returns the name of the macro that an item of a command consists of. As in W&B, an item that only contains a
 // macro is not one. Macros of names, checkpoints, config files and environment variables do not count, because they may be part of any word.
 func Macro(item string) (name string, is bool) {
-	if !strings.HasPrefix(item, "${") || !strings.HasSuffix(item, "}") || given.MatchString(item) {
+	if !strings.HasPrefix(item, "${") || !strings.HasSuffix(item, "}") || conditionalMacro.MatchString(item) {
 		return "", false
 	}
 	item = nameMacro.ReplaceAllString(envMacro.ReplaceAllString(settingsMacro.ReplaceAllString(item, "x"), "x"), "x")
-	if hasResume(item) {
+	if hasResumeMacro(item) {
 		item = resumeMacro().ReplaceAllString(item, "x")
 	}
 	if strings.HasPrefix(item, "${") && strings.Index(item, "}") == len(item)-1 { // ${a}-${b} is a word with two macros
@@ -68,15 +68,15 @@ func Macro(item string) (name string, is bool) {
 	return "", false
 }
 
-// standard is W&B's command for a program.
-var standard = []string{"${env}", "${interpreter}", "${program}", "${args}"}
+// defaultCommand is W&B's command for a program.
+var defaultCommand = []string{"${env}", "${interpreter}", "${program}", "${args}"}
 
 // Items returns the items for a [sweeps.Task], from the command of a sweep file: the standard command if the file has
 // none. As in W&B, a macro that is neither known nor a parameter is left out. So if a task has one, a newer version of
 // swath made the task.
 func Items(command []string, isParameter func(name string) bool) (items []string) {
 	if command == nil {
-		return standard
+		return defaultCommand
 	}
 	for _, item := range command {
 		macro, is := Macro(item)

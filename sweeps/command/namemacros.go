@@ -29,8 +29,8 @@ var nameVariables = map[string]string{
 	"SWATH_ARTIFACT_DIR": "artifacts", "SWATH_CHECKPOINT_DIR": "checkpoints",
 }
 
-// replace returns a text with the macros of names replaced.
-func (n Names) replace(text string) string {
+// expandText returns a text with the macros of names replaced.
+func (n Names) expandText(text string) string {
 	if !strings.Contains(text, "${") {
 		return text
 	}
@@ -47,30 +47,30 @@ func (n Names) replace(text string) string {
 
 // Params returns parameters with the macros in their texts replaced, as in save_path: ${artifacts}/model.
 func (n Names) Params(p sweeps.Params) sweeps.Params {
-	return n.fill(map[string]any(p)).(map[string]any)
+	return n.expandValue(map[string]any(p)).(map[string]any)
 }
 
-func (n Names) fill(v any) any {
+func (n Names) expandValue(v any) any {
 	switch v := v.(type) {
 	case string:
-		return n.replace(v)
+		return n.expandText(v)
 	case []any:
 		filled := make([]any, len(v))
 		for i, item := range v {
-			filled[i] = n.fill(item)
+			filled[i] = n.expandValue(item)
 		}
 		return filled
 	case map[string]any:
 		filled := make(map[string]any, len(v))
 		for name, value := range v {
-			filled[name] = n.fill(value)
+			filled[name] = n.expandValue(value)
 		}
 		return filled
 	}
 	return v
 }
 
-var embedded = regexp.MustCompile(`\$\{(\w+)\}`)
+var embeddedMacro = regexp.MustCompile(`\$\{(\w+)\}`)
 
 // Misspelt returns the parts of a word that look like misspelt macros of names, each with the macro that may be meant.
 // Other ${…} may be meant for the program, such as Hydra's.
@@ -79,7 +79,7 @@ func Misspelt(word string) (parts [][2]string) {
 		return nil
 	}
 	names := slices.Collect(maps.Values(nameVariables))
-	for _, m := range embedded.FindAllStringSubmatch(word, -1) {
+	for _, m := range embeddedMacro.FindAllStringSubmatch(word, -1) {
 		if like := suggest.Closest(m[1], names); like != "" && !slices.Contains(names, m[1]) {
 			parts = append(parts, [2]string{m[0], "${" + like + "}"})
 		}

@@ -20,11 +20,11 @@ import (
 
 // notebook is the code of a notebook.
 type notebook struct {
-	text     []byte
-	cells    []*source // empty for cells without code
-	tagged   int       // the index of the cell with the tag; -1 for none
-	python   bool
-	bindings []binding
+	text           []byte
+	cells          []*source // empty for cells without code
+	parametersCell int       // the index of the cell with the tag; -1 for none
+	isPython       bool
+	bindings       []binding
 }
 
 // binding is a top-level assignment to a variable.
@@ -33,16 +33,16 @@ type binding struct {
 	cell, end   int
 }
 
-// targets matches the variables that a statement assigns.
-var targets = lazyregexp.New(`^[ \t]*((?:\w+[ \t]*,[ \t]*)*\w+)[ \t]*(?::[^=\n]+)?=[^=]`)
+// assignedVariables matches the variables that a statement assigns.
+var assignedVariables = lazyregexp.New(`^[ \t]*((?:\w+[ \t]*,[ \t]*)*\w+)[ \t]*(?::[^=\n]+)?=[^=]`)
 
 // statements returns where the statements of Python code begin and end, without trailing comments.
 func (s *source) statements() (all [][2]int) {
 	code := s.code()
 	for from := 0; from < len(code); {
-		to := s.end(from, "\n;")
+		to := s.expressionEnd(from, "\n;")
 		for to < len(code) && to > from && code[to-1] == '\\' {
-			to = s.end(to+1, "\n;")
+			to = s.expressionEnd(to+1, "\n;")
 		}
 		if n := len(strings.TrimRight(code[from:to], " \t\r")); n > 0 {
 			all = append(all, [2]int{from, from + n})
@@ -66,27 +66,27 @@ func parseNotebook(text []byte) *notebook {
 		return nil
 	}
 	language := strings.ToLower(file.Metadata.Kernelspec.Language)
-	n := &notebook{text: text, tagged: -1, python: language == "" || strings.HasPrefix(language, "python")}
+	n := &notebook{text: text, parametersCell: -1, isPython: language == "" || strings.HasPrefix(language, "python")}
 	for i, c := range file.Cells {
-		if n.tagged < 0 && slices.Contains(c.Metadata.Tags, "parameters") {
-			n.tagged = i
+		if n.parametersCell < 0 && slices.Contains(c.Metadata.Tags, "parameters") {
+			n.parametersCell = i
 		}
 		s := &source{}
 		if c.Kind == "code" {
-			s.text = strings.Join((&Program{}).words(c.Source), "")
+			s.text = strings.Join((&Program{}).formatWords(c.Source), "")
 		}
 		n.cells = append(n.cells, s)
 		for _, at := range s.statements() {
 			line := s.code()[strings.LastIndexByte(s.code()[:at[0]], '\n')+1:]
-			m := targets().FindStringSubmatchIndex(s.code()[at[0]:at[1]])
+			m := assignedVariables().FindStringSubmatchIndex(s.code()[at[0]:at[1]])
 			if m == nil || line[0] == ' ' || line[0] == '\t' {
 				continue
 			}
-			names := word().FindAllString(s.code()[at[0]+m[2]:at[0]+m[3]], -1)
+			names := identifier().FindAllString(s.code()[at[0]+m[2]:at[0]+m[3]], -1)
 			for _, name := range names {
 				b := binding{name: name, cell: i, end: at[1]}
 				if len(names) == 1 {
-					b.value = s.trimmed(at[0]+m[1]-1, at[1])
+					b.value = s.trimmedText(at[0]+m[1]-1, at[1])
 				}
 				n.bindings = append(n.bindings, b)
 			}
@@ -104,19 +104,19 @@ func (n *notebook) assignments(name string) []binding {
 	return slices.DeleteFunc(slices.Clone(n.bindings), func(b binding) bool { return i < 0 || b.name != n.bindings[i].name })
 }
 
-// defaultOf returns the assignment that a trial's value replaces: the first one in the tagged cell, or else the first one of all.
-func (n *notebook) defaultOf(all []binding) int {
-	return max(0, slices.IndexFunc(all, func(b binding) bool { return b.cell == n.tagged }))
+// defaultIndex returns the assignment that a trial's value replaces: the first one in the tagged cell, or else the first one of all.
+func (n *notebook) defaultIndex(all []binding) int {
+	return max(0, slices.IndexFunc(all, func(b binding) bool { return b.cell == n.parametersCell }))
 }
 
-// injectable reports whether papermill's inserted cell sets a variable before its first use.
-func (n *notebook) injectable(b binding) bool {
-	if n.tagged < 0 || b.cell > n.tagged {
+// isInjectable reports whether papermill's inserted cell sets a variable before its first use.
+func (n *notebook) isInjectable(b binding) bool {
+	if n.parametersCell < 0 || b.cell > n.parametersCell {
 		return false
 	}
 	mentions := 0
-	for _, s := range n.cells[:n.tagged+1] {
-		for _, w := range word().FindAllString(unrelated().ReplaceAllString(s.text, ""), -1) { // strings count, because of f-strings
+	for _, s := range n.cells[:n.parametersCell+1] {
+		for _, w := range identifier().FindAllString(irrelevantCode().ReplaceAllString(s.text, ""), -1) { // strings count, because of f-strings
 			if w == b.name {
 				mentions++
 			}
@@ -125,18 +125,18 @@ func (n *notebook) injectable(b binding) bool {
 	return mentions <= 1
 }
 
-// notebook reads which parameters reach a notebook, and which variables a first sweep could vary.
-func (p *Program) notebook(f Source) *Program {
-	p.style = cell
+// readNotebook reads which parameters reach a notebook, and which variables a first sweep could vary.
+func (p *Program) readNotebook(f Source) *Program {
+	p.style = stylePapermill
 	p.variables = map[string]string{}
-	p.replace = map[string]change{}
+	p.constantChanges = map[string]sourceChange{}
 	n := parseNotebook(f.Text)
-	p.book, p.deaf = n, n != nil
+	p.parsedNotebook, p.readsNoArguments = n, n != nil
 	if n == nil {
 		return p // papermill reports what is wrong with it
 	}
 	for _, s := range n.cells {
-		for _, name := range word().FindAllString(s.text, -1) {
+		for _, name := range identifier().FindAllString(s.text, -1) {
 			p.variables[strings.ToLower(name)] = name
 		}
 	}
@@ -148,21 +148,21 @@ func (p *Program) notebook(f Source) *Program {
 		}
 		seen[key] = true
 		all := n.assignments(b.name)
-		first, advice := n.defaultOf(all), ""
+		first, advice := n.defaultIndex(all), ""
 		b = all[first]
-		again := slices.IndexFunc(all[first+1:], func(b binding) bool { return b.cell > n.tagged && literalType(b.value) != "" })
+		again := slices.IndexFunc(all[first+1:], func(b binding) bool { return b.cell > n.parametersCell && literalType(b.value) != "" })
 		switch {
-		case !n.python && !n.injectable(b):
+		case !n.isPython && !n.isInjectable(b):
 			advice = "assign " + b.name + " in a cell that has the tag `parameters`, and use it only in later cells"
 		case again >= 0:
 			advice = fmt.Sprintf("remove the second assignment of %s, in cell %d", b.name, all[first+1+again].cell+1)
-		case literalType(b.value) != "" && (n.tagged < 0 || b.cell == n.tagged):
-			p.settings = append(p.settings, Declared{b.name, &Option{Name: b.name, Type: literalType(b.value), Default: b.value, File: f.Name, Line: i}})
+		case literalType(b.value) != "" && (n.parametersCell < 0 || b.cell == n.parametersCell):
+			p.tunables = append(p.tunables, Declared{b.name, &Option{Name: b.name, Type: literalType(b.value), Default: b.value, File: f.Name, Line: i}})
 		}
 		p.variables[key] = b.name
 		if advice != "" {
 			delete(p.variables, key)
-			p.replace[key] = change{advice: advice}
+			p.constantChanges[key] = sourceChange{advice: advice}
 		}
 	}
 	return p
@@ -188,18 +188,18 @@ func literalType(value string) string {
 // NotebookCopy returns the file name and the content of a copy of the task's notebook that sets the parameters which papermill cannot set in
 // time. rest has the other parameters. The name is empty if no copy is needed.
 func (p *Program) NotebookCopy(task *sweeps.Task, params sweeps.Params) (name string, text []byte, rest sweeps.Params, err error) {
-	n := p.book
-	if n == nil || !n.python || !slices.Contains(task.Command, "${program}") || !Passes(task) {
+	n := p.parsedNotebook
+	if n == nil || !n.isPython || !slices.Contains(task.Command, "${program}") || !Passes(task) {
 		return "", nil, params, nil
 	}
 	var inserts []binding
 	rest = maps.Clone(params)
 	for _, name := range Rest(task.Command, params) {
 		all := n.assignments(name)
-		if len(all) == 0 || n.injectable(all[n.defaultOf(all)]) {
+		if len(all) == 0 || n.isInjectable(all[n.defaultIndex(all)]) {
 			continue
 		}
-		for _, b := range all[:n.defaultOf(all)+1] {
+		for _, b := range all[:n.defaultIndex(all)+1] {
 			b.value = pythonLiteral.format(params[name])
 			inserts = append(inserts, b)
 		}
@@ -208,14 +208,14 @@ func (p *Program) NotebookCopy(task *sweeps.Task, params sweeps.Params) (name st
 	if len(inserts) == 0 {
 		return "", nil, params, nil
 	}
-	if text, err = n.with(inserts); err != nil {
+	if text, err = n.withAssignments(inserts); err != nil {
 		return "", nil, nil, fmt.Errorf("set the parameters in a copy of %s: %w", task.Program, err)
 	}
 	return strings.TrimSuffix(path.Base(task.Program), ".ipynb") + ".input.ipynb", text, rest, nil
 }
 
-// with returns the notebook with a further assignment after each of some statements, and without the outputs of earlier runs.
-func (n *notebook) with(inserts []binding) ([]byte, error) {
+// withAssignments returns the notebook with a further assignment after each of some statements, and without the outputs of earlier runs.
+func (n *notebook) withAssignments(inserts []binding) ([]byte, error) {
 	var file map[string]any
 	decoder := json.NewDecoder(bytes.NewReader(n.text))
 	decoder.UseNumber()

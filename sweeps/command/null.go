@@ -31,7 +31,7 @@ var (
 // nullFormOf returns the form for an option of a parser that does not know the string None. set has the keywords of its declaration.
 func nullFormOf(o Option, set map[string]string) nullForm {
 	hasConverter := !strings.HasPrefix(o.Type, "click.Choice(") &&
-		slices.ContainsFunc(word().FindAllString(o.Type, -1), func(name string) bool { return !slices.Contains(plainTypes, name) })
+		slices.ContainsFunc(identifier().FindAllString(o.Type, -1), func(name string) bool { return !slices.Contains(plainTypes, name) })
 	hasAction := set["callback"]+set["cls"] != "" || !slices.Contains([]string{"", "store", "append", "extend"}, set["action"])
 	hasOtherSource := set["envvar"]+set["env_var"]+set["prompt"] != ""
 	switch {
@@ -43,8 +43,8 @@ func nullFormOf(o Option, set map[string]string) nullForm {
 	return nullOmitted
 }
 
-// checkNulls corrects the forms of options whose values or defaults the program changes outside of their declarations.
-func (p *Program) checkNulls(files []*source) {
+// correctNullForms corrects the forms of options whose values or defaults the program changes outside of their declarations.
+func (p *Program) correctNullForms(files []*source) {
 	var converting, defaults []string // the names in such code
 	anyDefault := false
 	for _, s := range files {
@@ -52,7 +52,7 @@ func (p *Program) checkNulls(files []*source) {
 			// The plain searches are much faster, and a program may have a thousand modules.
 			mayConvert := strings.Contains(line, "one") || strings.Contains(line, "NONE") || strings.Contains(line, "eval(")
 			if mayConvert && convertsNone().MatchString(line) {
-				converting = append(converting, word().FindAllString(line, -1)...)
+				converting = append(converting, identifier().FindAllString(line, -1)...)
 			}
 		}
 		if !strings.Contains(s.text, "_default") && !strings.Contains(s.text, "default_map") && !strings.Contains(s.text, "_config_file") {
@@ -63,7 +63,7 @@ func (p *Program) checkNulls(files []*source) {
 				anyDefault = true
 				continue
 			}
-			for _, f := range s.list(at[1]) {
+			for _, f := range s.parseFields(at[1]) {
 				defaults = append(defaults, f.name)
 				anyDefault = anyDefault || strings.HasPrefix(f.value, "**")
 			}
@@ -72,7 +72,7 @@ func (p *Program) checkNulls(files []*source) {
 	forms := map[string]nullForm{} // by the option's own name, because it has an entry for each alias
 	for name, o := range p.options {
 		form := o.null
-		if !p.python() || slices.Contains(converting, name) {
+		if !p.isPython() || slices.Contains(converting, name) {
 			form = nullConverted
 		} else if anyDefault || slices.Contains(defaults, name) {
 			form = min(form, nullAsText)
@@ -86,10 +86,12 @@ func (p *Program) checkNulls(files []*source) {
 	}
 }
 
-func (o *Option) omits(v any) bool { return v == nil && o != nil && !o.Place && o.null == nullOmitted }
+func (o *Option) isOmittedFor(v any) bool {
+	return v == nil && o != nil && !o.Place && o.null == nullOmitted
+}
 
 // OmitsNull reports whether ${args} passes null by leaving the parameter's option out.
-func (p *Program) OmitsNull(name string) bool { return p.option(name).omits(nil) }
+func (p *Program) OmitsNull(name string) bool { return p.option(name).isOmittedFor(nil) }
 
 // MisreadsNull reports whether the program would take a null that is passed for the string "None".
 func (p *Program) MisreadsNull(name string) bool {

@@ -7,15 +7,15 @@ import (
 
 // optionValues returns the words that a command gives to the program's options, by [Option.Name].
 func (p *Program) optionValues(items []string) map[string][]string {
-	values, places := map[string][]string{}, p.places
+	values, places := map[string][]string{}, p.positionals
 	var current *Option // that takes the next word
-	for _, word := range argumentsOf(items) {
+	for _, word := range scriptArguments(items) {
 		flag, value, isJoined := strings.Cut(word, "=")
 		switch {
 		case strings.HasPrefix(word, "${args"):
 			current = nil
 		case strings.HasPrefix(word, "-"):
-			current = p.flag(flag)
+			current = p.optionForFlag(flag)
 			if isJoined {
 				values[current.Name] = append(values[current.Name], value)
 			}
@@ -38,8 +38,8 @@ func (p *Program) optionValues(items []string) map[string][]string {
 	return values
 }
 
-// argumentsOf returns the words after the script. A launcher before it has options of its own, such as its --config_file.
-func argumentsOf(items []string) []string {
+// scriptArguments returns the words after the script. A launcher before it has options of its own, such as its --config_file.
+func scriptArguments(items []string) []string {
 	words := Words(items)
 	for i, word := range slices.Backward(words) {
 		isValue := i > 1 && strings.HasPrefix(words[i-1], "--") && slices.ContainsFunc(words[:i], isProgram)
@@ -57,8 +57,8 @@ func isProgram(word string) bool {
 	return word == "${program}" || (Script(word, nil) && !strings.HasPrefix(word, "-"))
 }
 
-// flag returns the option that a flag names or, as argparse allows, abbreviates. An unknown one has no name.
-func (p *Program) flag(word string) *Option {
+// optionForFlag returns the option that a flag names or, as argparse allows, abbreviates. An unknown one has no name.
+func (p *Program) optionForFlag(word string) *Option {
 	if o := p.option(strings.TrimLeft(word, "-")); o != nil {
 		return o
 	}

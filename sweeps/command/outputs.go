@@ -62,7 +62,7 @@ func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, 
 	for _, name := range slices.Sorted(maps.Keys(task.Env)) {
 		consider("env", name, task.Env[name])
 	}
-	for _, file := range append(slices.Concat(task.Settings, files), CopiedSettings(task.Command, nil).Path, program.settingsFile()) {
+	for _, file := range append(slices.Concat(task.Settings, files), CopiedSettings(task.Command, nil).Path, program.defaultConfigFile()) {
 		if !SettingsFormat(file) {
 			continue
 		}
@@ -70,7 +70,7 @@ func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, 
 		if err != nil {
 			continue // the script reports a missing file
 		}
-		for _, d := range settingsIn(file, text) {
+		for _, d := range configDeclarations(file, text) {
 			consider(file, d.Parameter, strings.Trim(d.Default, `"'`))
 		}
 	}
@@ -98,12 +98,12 @@ func nameWords(name string) []string {
 }
 
 var (
-	outputWord    = lazyregexp.New(`^(?:out|outputs?|save|results?|export)$`)
-	outputPlace   = lazyregexp.New(`(?:out|outputs?|save|results?|export|work|run|exp|experiment|defaultroot)(?:dir|directory|folder|path|file)$|^dirpath$`)
-	savedPlace    = lazyregexp.New(`^(?:checkpoints?|ckpts?|model)(?:dir|directory|folder)$`)
-	inputWord     = lazyregexp.New(`^(?:load|resume|restore|init|pretrained|input|cache|from|teacher|held|layout|dropout|rollout|holdout)$`)
-	pathLike      = lazyregexp.New(`/|\.[A-Za-z]\w*$`)
-	constantMacro = lazyregexp.New(`\$\{sweep\}|\$\{(?:envvar:|oc\.env:)?(?:HOME|USER|SCRATCH|WORK|PWD)\}|\$(?:HOME|USER|SCRATCH|WORK|PWD)\b`)
+	outputWord        = lazyregexp.New(`^(?:out|outputs?|save|results?|export)$`)
+	outputPathName    = lazyregexp.New(`(?:out|outputs?|save|results?|export|work|run|exp|experiment|defaultroot)(?:dir|directory|folder|path|file)$|^dirpath$`)
+	checkpointDirName = lazyregexp.New(`^(?:checkpoints?|ckpts?|model)(?:dir|directory|folder)$`)
+	inputWord         = lazyregexp.New(`^(?:load|resume|restore|init|pretrained|input|cache|from|teacher|held|layout|dropout|rollout|holdout)$`)
+	pathLike          = lazyregexp.New(`/|\.[A-Za-z]\w*$`)
+	constantMacro     = lazyregexp.New(`\$\{sweep\}|\$\{(?:envvar:|oc\.env:)?(?:HOME|USER|SCRATCH|WORK|PWD)\}|\$(?:HOME|USER|SCRATCH|WORK|PWD)\b`)
 )
 
 // isOutput reports whether the words of a name say that its value is a path that the script writes to.
@@ -112,10 +112,10 @@ func isOutput(words []string, value string) (output, mayBeInput bool) {
 	switch {
 	case slices.ContainsFunc(words, inputWord().MatchString):
 		return false, false
-	case outputPlace().MatchString(joined), slices.ContainsFunc(words, outputWord().MatchString) && pathLike().MatchString(value):
+	case outputPathName().MatchString(joined), slices.ContainsFunc(words, outputWord().MatchString) && pathLike().MatchString(value):
 		return true, false
 	}
-	return savedPlace().MatchString(joined), true
+	return checkpointDirName().MatchString(joined), true
 }
 
 // isFixedPath reports whether a value is a path without a macro or placeholder that may differ between trials.

@@ -17,37 +17,37 @@ var (
 	anyCall     = lazyregexp.New(`\w\(`)
 )
 
-// subclassedParsers returns the option classes that a file passes to parsers that no library names.
-func (s *source) subclassedParsers() (classes []string) {
+// customParserClasses returns the option classes that a file passes to parsers that no library names.
+func (s *source) customParserClasses() (classes []string) {
 	if !strings.Contains(s.text, "Parser(") {
 		return nil
 	}
 	for _, at := range parserCall().FindAllStringSubmatchIndex(s.code(), -1) {
-		call, args := s.code()[at[4]:at[5]], s.list(at[1])
+		call, args := s.code()[at[4]:at[5]], s.parseFields(at[1])
 		isDefinition := at[2] >= 0
 		getsClasses := len(args) > 0 && (args[0].name == "" || args[0].name == "dataclass_types")
-		if isDefinition || !getsClasses || slices.ContainsFunc(libraries, func(l library) bool { return l.mark == call }) {
+		if isDefinition || !getsClasses || slices.ContainsFunc(libraries, func(l library) bool { return l.marker == call }) {
 			continue
 		}
-		names := s.withAssigned(word().FindAllString(s.code()[args[0].from:args[0].to], -1), at[0])
+		names := s.withAssignedNames(identifier().FindAllString(s.code()[args[0].from:args[0].to], -1), at[0])
 		classes = append(classes, slices.DeleteFunc(names, func(name string) bool { return !optionClass().MatchString(name) })...)
 	}
 	return classes
 }
 
-// withAssigned adds the names that variables among some names were given before a place, as in classes = (A, B). It does not follow calls,
+// withAssignedNames adds the names that variables among some names were given before a place, as in classes = (A, B). It does not follow calls,
 // whose results may be anything.
-func (s *source) withAssigned(names []string, before int) []string {
-	const most = 50
+func (s *source) withAssignedNames(names []string, before int) []string {
+	const maxNames = 50
 	code := s.code()[:before]
-	for i := 0; i < len(names) && i < most; i++ {
+	for i := 0; i < len(names) && i < maxNames; i++ {
 		assigned := regexp.MustCompile(`(?m)^[ \t]*` + regexp.QuoteMeta(names[i]) + `(?:[ \t]*(?::[^=\n]*)?\+?=|\.(?:append|extend)\()`)
 		for _, at := range assigned.FindAllStringIndex(code, -1) {
-			value := s.code()[at[1]:s.end(at[1], "\n")]
+			value := s.code()[at[1]:s.expressionEnd(at[1], "\n")]
 			if anyCall().MatchString(strings.NewReplacer("tuple(", "(", "list(", "(").Replace(value)) {
 				continue
 			}
-			for _, name := range word().FindAllString(value, -1) {
+			for _, name := range identifier().FindAllString(value, -1) {
 				if !slices.Contains(names, name) {
 					names = append(names, name)
 				}

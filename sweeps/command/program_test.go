@@ -118,7 +118,7 @@ func TestModulesDeclareOptions(t *testing.T) {
 			for _, text := range c.sources {
 				files = append(files, Source{"t.py", []byte(text)})
 			}
-			got := ReadProgram(files).args(nil, sweeps.Params{"batch_size": int64(1), "fast": true}, []string{"batch_size", "fast"})
+			got := ReadProgram(files).expandArgs(nil, sweeps.Params{"batch_size": int64(1), "fast": true}, []string{"batch_size", "fast"})
 			if strings.Join(got, "|") != c.want {
 				t.Errorf("got %q, want %s", got, c.want)
 			}
@@ -187,7 +187,7 @@ func TestParametersAreNamedInACommand(t *testing.T) {
 // A compiled program has the options that it compares its arguments with as text.
 func TestBinariesNameTheirOptions(t *testing.T) {
 	p := ReadBinary([]byte("\x7fELF\x00-eta\x00--cuts\x00--gap=\x00-x y\x00vector-size\x00"))
-	got := p.args(nil, sweeps.Params{"cuts": true, "eta": 0.1, "gap": int64(1), "vector_size": int64(5), "x": true}, []string{"cuts", "eta", "gap", "vector_size", "x"})
+	got := p.expandArgs(nil, sweeps.Params{"cuts": true, "eta": 0.1, "gap": int64(1), "vector_size": int64(5), "x": true}, []string{"cuts", "eta", "gap", "vector_size", "x"})
 	if want := "--cuts -eta 0.1 --gap=1 --vector_size=5 --x=True"; strings.Join(got, " ") != want {
 		t.Errorf("%q, want %s", got, want)
 	}
@@ -196,7 +196,7 @@ func TestBinariesNameTheirOptions(t *testing.T) {
 // The help in a compiled program can say how it takes other parameters.
 func TestBinariesTakeKeysAndValues(t *testing.T) {
 	p := ReadBinary([]byte("\x7fELF\x00    -a, --algorithm=NAME    training algorithm\n    -p, --set=NAME=VALUE    set a parameter\n\x00"))
-	got := p.args(nil, sweeps.Params{"algorithm": "ap", "c2": 0.1}, []string{"algorithm", "c2"})
+	got := p.expandArgs(nil, sweeps.Params{"algorithm": "ap", "c2": 0.1}, []string{"algorithm", "c2"})
 	if want := "--algorithm=ap --set=c2=0.1"; strings.Join(got, " ") != want {
 		t.Errorf("%q, want %s", got, want)
 	}

@@ -18,19 +18,19 @@ func Named(task *sweeps.Task, p sweeps.Params, v Values) (command []string) {
 	program := v.program()
 	names := slices.Sorted(maps.Keys(p))
 	common := Common(task, v)
-	standardArgs := (&Program{}).args(nil, p, names)
-	hasOwnSyntax := !slices.Equal(program.args(common, p, names), standardArgs)
+	standardArgs := (&Program{}).expandArgs(nil, p, names)
+	hasOwnSyntax := !slices.Equal(program.expandArgs(common, p, names), standardArgs)
 	// Such a value may be the copy of a config file, which has the other parameters.
-	namesArtifact := slices.ContainsFunc(names, func(name string) bool { return artifact(p[name]) })
+	namesArtifact := slices.ContainsFunc(names, func(name string) bool { return isArtifactPath(p[name]) })
 	if !hasOwnSyntax && !namesArtifact {
 		return common
 	}
 	for _, item := range common {
 		switch item {
 		case "${args}":
-			command = program.follow(command, program.forms(common, p, names))
+			command = program.appendArgs(command, program.argsWithMacros(common, p, names))
 		case "${args_rest}":
-			command = program.follow(command, program.forms(common, p, Rest(common, p)))
+			command = program.appendArgs(command, program.argsWithMacros(common, p, Rest(common, p)))
 		default:
 			command = append(command, item)
 		}
@@ -101,13 +101,13 @@ func (v Values) VariableMacros(items []string, p sweeps.Params) []string {
 	return v.Variables(items, macros)
 }
 
-// forms returns the words of ${args} with a macro for each value. common has the words before them.
-func (p *Program) forms(common []string, params sweeps.Params, names []string) []string {
-	symbols := sweeps.Params{}
+// argsWithMacros returns the words of ${args} with a macro for each value. common has the words before them.
+func (p *Program) argsWithMacros(common []string, params sweeps.Params, names []string) []string {
+	placeholders := sweeps.Params{}
 	for name, v := range params {
-		symbols[name] = symbol(name, v)
+		placeholders[name] = macroForValue(name, v)
 	}
-	words := p.args(common, symbols, names)
+	words := p.expandArgs(common, placeholders, names)
 	for i, word := range words {
 		words[i] = strings.NewReplacer("'${", "${", "}'", "}").Replace(word) // removes the quotes that were added for Hydra
 	}
@@ -123,9 +123,11 @@ func (p *Program) forms(common []string, params sweeps.Params, names []string) [
 // withSwitchMacro corrects the words of a Boolean parameter whose option takes no value. --gpu=${gpu} becomes ${gpu:+--gpu}, or
 // ${gpu?--gpu:--cpu} if there is an option for false.
 func (p *Program) withSwitchMacro(words []string, name, subcommand string) []string {
-	wordsFor := func(value any) []string { return p.pass(sweeps.Params{name: value}, []string{name}, subcommand) }
+	wordsFor := func(value any) []string {
+		return p.formatArguments(sweeps.Params{name: value}, []string{name}, subcommand)
+	}
 	on, off := wordsFor(true), wordsFor(false)
-	takesValue := len(on) > 0 && len(off) > 0 && strings.Contains(on[0], p.print(true)) && strings.Contains(off[0], p.print(false))
+	takesValue := len(on) > 0 && len(off) > 0 && strings.Contains(on[0], p.formatValue(true)) && strings.Contains(off[0], p.formatValue(false))
 	if takesValue {
 		return words
 	}
@@ -142,17 +144,17 @@ func (p *Program) withSwitchMacro(words []string, name, subcommand string) []str
 	return words
 }
 
-// artifact reports whether a value is a file among the trial's artifacts, or their directory.
-func artifact(v any) bool {
+// isArtifactPath reports whether a value is a file among the trial's artifacts, or their directory.
+func isArtifactPath(v any) bool {
 	text, is := v.(string)
 	return is && strings.HasPrefix(text+"/", "${artifacts}/")
 }
 
-// symbol returns the macro for a parameter's value, in the shape of the value.
-func symbol(name string, v any) any {
+// macroForValue returns the macro for a parameter's value, in the shape of the value.
+func macroForValue(name string, v any) any {
 	switch v := v.(type) {
 	case string:
-		if artifact(v) { // says more than the name
+		if isArtifactPath(v) { // says more than the name
 			return v
 		}
 	case []any:
@@ -160,7 +162,7 @@ func symbol(name string, v any) any {
 	case map[string]any:
 		group := map[string]any{}
 		for key, inner := range v {
-			group[key] = symbol(name+"."+key, inner)
+			group[key] = macroForValue(name+"."+key, inner)
 		}
 		return group
 	}

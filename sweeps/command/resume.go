@@ -28,28 +28,28 @@ var resumeMacro = lazyregexp.New(`\$?\$\{(?:resume(?::([^+{}][^{}]*))?|if_resume
 
 // Resumes reports whether a task's command or environment, or a parameter's value, has ${resume} or ${resume:PATTERN}.
 func Resumes(task *sweeps.Task, p sweeps.Params) bool {
-	return anyText(task, p, hasResume)
+	return anyTaskString(task, p, hasResumeMacro)
 }
 
-// anyText reports whether a word of a task's command, a variable or a parameter's value satisfies is.
-func anyText(task *sweeps.Task, p sweeps.Params, is func(string) bool) bool {
-	return slices.ContainsFunc(task.Command, is) || slices.ContainsFunc(slices.Collect(maps.Values(task.Env)), is) || anyString(map[string]any(p), is)
+// anyTaskString reports whether a word of a task's command, a variable or a parameter's value satisfies is.
+func anyTaskString(task *sweeps.Task, p sweeps.Params, matches func(string) bool) bool {
+	return slices.ContainsFunc(task.Command, matches) || slices.ContainsFunc(slices.Collect(maps.Values(task.Env)), matches) || anyString(map[string]any(p), matches)
 }
 
-func hasResume(text string) bool {
+func hasResumeMacro(text string) bool {
 	return strings.Contains(text, "resume") && resumeMacro().MatchString(text)
 }
 
 // anyString reports whether a value is, or contains, a string that satisfies is.
-func anyString(v any, is func(string) bool) bool {
+func anyString(v any, matches func(string) bool) bool {
 	switch v := v.(type) {
 	case string:
-		return is(v)
+		return matches(v)
 	case []any:
-		return slices.ContainsFunc(v, func(v any) bool { return anyString(v, is) })
+		return slices.ContainsFunc(v, func(v any) bool { return anyString(v, matches) })
 	case map[string]any:
 		for _, v := range v {
-			if anyString(v, is) {
+			if anyString(v, matches) {
 				return true
 			}
 		}
@@ -69,17 +69,17 @@ func (v Values) Resume(task *sweeps.Task, p sweeps.Params, find func(pattern str
 		return task, p
 	}
 	// Hydra rejects an unquoted value with an equals sign, and Lightning names its checkpoints epoch=3-step=400.ckpt.
-	hydra := v.program().style == override || slices.ContainsFunc(task.Command, hydras)
-	r := resumption{find: find, quotesParams: hydra && slices.Contains(task.Command, "${args_no_hyphens}")}
+	hydra := v.program().style == styleHydra || slices.ContainsFunc(task.Command, isHydraMacro)
+	r := resumeResolver{find: find, quotesParams: hydra && slices.Contains(task.Command, "${args_no_hyphens}")}
 	// A switch must not be passed without the path that goes with it.
-	if !anyText(task, p, func(text string) bool { return strings.Contains(text, "${resume}") }) {
+	if !anyTaskString(task, p, func(text string) bool { return strings.Contains(text, "${resume}") }) {
 		r.switchPattern = WholeDirectory
 	}
-	params := r.group("", p)
+	params := r.resolveGroup("", p)
 	resolved := *task
 	resolved.Command, resolved.Env = nil, map[string]string{}
 	for name, value := range task.Env {
-		if value, found := r.replace(value, ""); found {
+		if value, found := r.expandMacros(value, ""); found {
 			resolved.Env[name] = value
 		}
 	}
@@ -92,16 +92,16 @@ func (v Values) Resume(task *sweeps.Task, p sweeps.Params, find func(pattern str
 			resolved.Command = append(resolved.Command, item)
 			continue
 		}
-		word, found := r.replace(item, shadowed)
+		word, found := r.expandMacros(item, shadowed)
 		key, value, assigns := strings.Cut(word, "=")
 		switch {
-		case !found || slices.ContainsFunc(r.removed, func(name string) bool { return strings.Contains(item, "${"+name+"}") }):
+		case !found || slices.ContainsFunc(r.removedParams, func(name string) bool { return strings.Contains(item, "${"+name+"}") }):
 			if n := len(resolved.Command); n > 1 && isValueOf(task.Command[i-1], item) && resolved.Command[n-1] == task.Command[i-1] {
 				resolved.Command = resolved.Command[:n-1]
 			}
 			continue
 		case hydra && assigns && word != item && strings.HasPrefix(item, key+"=${resume") && !strings.HasPrefix(key, "-"):
-			word = key + "=" + hydraText(value)
+			word = key + "=" + quoteForHydra(value)
 		}
 		resolved.Command = append(resolved.Command, word)
 	}
@@ -115,16 +115,16 @@ func isValueOf(option, word string) bool {
 		!strings.HasPrefix(before, "-") && !strings.Contains(before, "=")
 }
 
-// resumption replaces the macro for one attempt.
-type resumption struct {
+// resumeResolver replaces the macro for one attempt.
+type resumeResolver struct {
 	find          func(pattern string) string
 	switchPattern string // what must be found for ${if_resume:WORD}
 	quotesParams  bool
-	removed       []string // the dotted names of the parameters that have no value
+	removedParams []string // the dotted names of the parameters that have no value
 }
 
-// replace replaces the macros in a text, except for the one that is spelled like skip. found is false if one of them has no checkpoint.
-func (r *resumption) replace(text, skip string) (replaced string, found bool) {
+// expandMacros replaces the macros in a text, except for the one that is spelled like skip. found is false if one of them has no checkpoint.
+func (r *resumeResolver) expandMacros(text, skip string) (replaced string, found bool) {
 	found = true
 	replaced = resumeMacro().ReplaceAllStringFunc(text, func(m string) string {
 		if skip != "" && strings.HasSuffix(m, skip) {
@@ -135,7 +135,7 @@ func (r *resumption) replace(text, skip string) (replaced string, found bool) {
 		}
 		parts := resumeMacro().FindStringSubmatch(m)
 		if parts[2] != "" {
-			word, complete := r.replace(parts[2], skip)
+			word, complete := r.expandMacros(parts[2], skip)
 			found = found && complete && r.find(r.switchPattern) != ""
 			return word
 		}
@@ -146,37 +146,37 @@ func (r *resumption) replace(text, skip string) (replaced string, found bool) {
 	return replaced, found
 }
 
-func (r *resumption) group(prefix string, group map[string]any) map[string]any {
+func (r *resumeResolver) resolveGroup(prefix string, group map[string]any) map[string]any {
 	resolved := make(map[string]any, len(group))
 	for name, v := range group {
-		if v, found := r.value(prefix+name, v); found {
+		if v, found := r.resolveValue(prefix+name, v); found {
 			resolved[name] = v
 		} else {
-			r.removed = append(r.removed, prefix+name)
+			r.removedParams = append(r.removedParams, prefix+name)
 		}
 	}
 	return resolved
 }
 
-func (r *resumption) value(name string, v any) (resolved any, found bool) {
+func (r *resumeResolver) resolveValue(name string, v any) (resolved any, found bool) {
 	switch v := v.(type) {
 	case string:
-		text, found := r.replace(v, "")
+		text, found := r.expandMacros(v, "")
 		if r.quotesParams && text != v {
-			text = hydraText(text)
+			text = quoteForHydra(text)
 		}
 		return text, found
 	case []any:
 		list := make([]any, len(v))
 		for i, item := range v {
-			list[i], found = r.value(name, item)
+			list[i], found = r.resolveValue(name, item)
 			if !found {
 				return nil, false
 			}
 		}
 		return list, true
 	case map[string]any:
-		group := r.group(name+".", v)
+		group := r.resolveGroup(name+".", v)
 		return group, len(group) > 0 || len(v) == 0
 	}
 	return v, true
@@ -200,10 +200,10 @@ type Entry struct {
 
 var (
 	// numberedDir matches the directories of Trainer (checkpoint-500), accelerate (step_500), DeepSpeed (global_step500) and Orbax (500).
-	numberedDir = lazyregexp.New(`^(?:(?:checkpoint|ckpt|(?:global_)?step|epoch|iter)[-_=]?)?\d+$`)
-	stateFile   = lazyregexp.New(`\.(?:pt|pth|pth\.tar|pkl|pickle|npz|msgpack|keras|h5|safetensors)$`)
-	progress    = []func() *regexp.Regexp{lazyregexp.New(`(?:step|iter)[-_=]?(\d+)`), lazyregexp.New(`epoch[-_=]?(\d+)`)}
-	digitRun    = lazyregexp.New(`\d+`)
+	numberedDir      = lazyregexp.New(`^(?:(?:checkpoint|ckpt|(?:global_)?step|epoch|iter)[-_=]?)?\d+$`)
+	stateFile        = lazyregexp.New(`\.(?:pt|pth|pth\.tar|pkl|pickle|npz|msgpack|keras|h5|safetensors)$`)
+	progressCounters = []func() *regexp.Regexp{lazyregexp.New(`(?:step|iter)[-_=]?(\d+)`), lazyregexp.New(`epoch[-_=]?(\d+)`)}
+	digitRun         = lazyregexp.New(`\d+`)
 	// notState matches the logs and config files that scripts write before their first checkpoint.
 	notState = lazyregexp.New(`(?i)(?:^|/)(?:\.|wandb/)|\.tfevents\.|(?:^|[/_.-])(?:logs?|config|args|hparams|settings|metrics)(?:\.\w+)?$`)
 )
@@ -222,7 +222,7 @@ func NewestCheckpoint(entries []Entry, pattern string) string {
 	var matches []string
 	if pattern != "" {
 		pattern = path.Clean(pattern)
-		matches = topMatches(entries, func(e Entry) bool {
+		matches = outermostMatches(entries, func(e Entry) bool {
 			parts := strings.Split(e.Path, "/")
 			is, _ := path.Match(pattern, strings.Join(parts[max(0, len(parts)-1-strings.Count(pattern, "/")):], "/")) // see BadResumePattern
 			return is
@@ -237,7 +237,7 @@ func NewestCheckpoint(entries []Entry, pattern string) string {
 		isState := func(e Entry) bool { return !e.Dir && stateFile().MatchString(e.Path) }
 		isNumber := func(e Entry) bool { return e.Dir && numberedDir().MatchString(path.Base(e.Path)) }
 		for _, is := range []func(Entry) bool{isFramework, isState, isNumber} {
-			matches = topMatches(entries, is)
+			matches = outermostMatches(entries, is)
 			if len(matches) > 0 {
 				break
 			}
@@ -249,11 +249,11 @@ func NewestCheckpoint(entries []Entry, pattern string) string {
 	return slices.MaxFunc(matches, compareAge)
 }
 
-// topMatches returns the paths of the entries that match, without those inside a directory that matches.
-func topMatches(entries []Entry, is func(Entry) bool) (paths []string) {
+// outermostMatches returns the paths of the entries that match, without those inside a directory that matches.
+func outermostMatches(entries []Entry, isMatch func(Entry) bool) (paths []string) {
 	matches := map[string]bool{}
 	for _, e := range entries {
-		matches[e.Path] = is(e)
+		matches[e.Path] = isMatch(e)
 	}
 	for _, e := range entries {
 		inside := false
@@ -276,7 +276,7 @@ func compareAge(a, b string) int {
 		} else if strings.Contains(name, "best") {
 			r[0] = 0
 		}
-		for _, counter := range progress {
+		for _, counter := range progressCounters {
 			n := -1
 			if m := counter().FindStringSubmatch(name); m != nil {
 				n, _ = strconv.Atoi(m[1]) // the maximum if it overflows

@@ -16,8 +16,8 @@ type SavedPath struct {
 }
 
 var (
-	// saves matches a call that saves a model, with the literal or the variable that begins its path.
-	saves = lazyregexp.New(`(?:(?:torch\.save|joblib\.dump|save_file)\((?:[^(){}]|\([^()]*\)|\{[^{}]*\})*?,|\.save_(?:pretrained|weights|model)\(|model\.save\(|` +
+	// saveCall matches a call that saves a model, with the literal or the variable that begins its path.
+	saveCall = lazyregexp.New(`(?:(?:torch\.save|joblib\.dump|save_file)\((?:[^(){}]|\([^()]*\)|\{[^{}]*\})*?,|\.save_(?:pretrained|weights|model)\(|model\.save\(|` +
 		`\b(?:output_dir|dirpath)=|\bmakedirs\()\s*(?:os\.path\.join\(|(?:pathlib\.)?Path\()?\s*(?:f?["']([^"'\n]+)["']|(\w+)\s*[,)/])`)
 	// literalPath matches a variable that begins with a literal.
 	literalPath = lazyregexp.New(`(?m)^\s*(\w+)\s*=\s*(?:os\.path\.join\(|(?:pathlib\.)?Path\()?f?["']([^"'\n]+)["']`)
@@ -31,13 +31,13 @@ func IsDataName(name string) bool { return dataName().MatchString(name) }
 
 // SavedPaths returns the top-level paths to which a program's source saves by a fixed name.
 func SavedPaths(source string) (paths []SavedPath) {
-	source = unrelated().ReplaceAllString(source, "")
+	source = irrelevantCode().ReplaceAllString(source, "")
 	variables := map[string]string{}
 	for _, m := range literalPath().FindAllStringSubmatch(source, -1) {
 		variables[m[1]] = m[2]
 	}
-	for _, at := range saves().FindAllStringIndex(source, -1) {
-		m := saves().FindStringSubmatch(source[at[0]:at[1]])
+	for _, at := range saveCall().FindAllStringIndex(source, -1) {
+		m := saveCall().FindStringSubmatch(source[at[0]:at[1]])
 		parts := strings.Split(path.Clean(formatField().ReplaceAllString(m[1]+variables[m[2]], "*")), "/")
 		top := max(slices.IndexFunc(parts, func(part string) bool { return part != ".." }), 0)
 		saved := SavedPath{Pattern: path.Join(parts[:top+1]...)}

@@ -27,10 +27,10 @@ func IsScript(command []string, i int) bool {
 }
 
 var (
-	// output matches what is no part of the program: what a script writes to, and its comments.
-	output = lazyregexp.New(`(?m)(?:^|\s)#.*$|(?:\d?>+&?|\btee\b(?:\s+-\w+)*)\s*[^\s;|&)]+`)
-	// separator matches what stands between the commands of a script.
-	separator = lazyregexp.New(`[;|&\n()]+`)
+	// redirectOrComment matches what is no part of the program: what a script writes to, and its comments.
+	redirectOrComment = lazyregexp.New(`(?m)(?:^|\s)#.*$|(?:\d?>+&?|\btee\b(?:\s+-\w+)*)\s*[^\s;|&)]+`)
+	// commandSeparator matches what stands between the commands of a script.
+	commandSeparator = lazyregexp.New(`[;|&\n()]+`)
 	// ownArgs matches a script that has a variable by the name of the macro ${args}.
 	ownArgs   = lazyregexp.New(`\bargs\+?=|\bread\b.*\bargs\b|\bfor\s+args\b`)
 	shellWord = lazyregexp.New(`(?:"[^"]*"|'[^']*'|[^\s"'])+`)
@@ -41,7 +41,7 @@ var (
 func Words(items []string) (words []string) {
 	for i, item := range items {
 		if IsScript(items, i) {
-			words = append(words, slices.Concat(commandsOf(item)...)...)
+			words = append(words, slices.Concat(splitShellCommands(item)...)...)
 		} else {
 			words = append(words, item)
 		}
@@ -52,9 +52,9 @@ func Words(items []string) (words []string) {
 // Receiver returns the words of the program that gets the parameters. In a script for a shell, this is the program before ${args}.
 func Receiver(items []string) []string {
 	for i, item := range items {
-		if IsScript(items, i) && takesArgs(item) {
+		if IsScript(items, i) && hasArgsMacro(item) {
 			before, _, _ := strings.Cut(item, "${args}")
-			if all := commandsOf(before); len(all) > 0 {
+			if all := splitShellCommands(before); len(all) > 0 {
 				return all[len(all)-1]
 			}
 			return nil
@@ -66,10 +66,10 @@ func Receiver(items []string) []string {
 // Calls returns the words of the commands that a shell's script or a Makefile runs; nil for any other file.
 func Calls(f Source) []string {
 	p := &Program{}
-	if p.startedBy(f); !slices.ContainsFunc(p.runner, func(word string) bool { return word == "make" || isShell(word) }) {
+	if p.detectInterpreter(f); !slices.ContainsFunc(p.runner, func(word string) bool { return word == "make" || isShell(word) }) {
 		return nil
 	}
-	return slices.Concat(commandsOf(string(f.Text))...)
+	return slices.Concat(splitShellCommands(string(f.Text))...)
 }
 
 // allArguments matches where a shell's script passes all of its arguments on.
@@ -82,31 +82,31 @@ func Forwards(f Source) []string {
 	if at == nil || Calls(f) == nil {
 		return nil
 	}
-	all := commandsOf(string(f.Text[:at[0]]))
+	all := splitShellCommands(string(f.Text[:at[0]]))
 	if len(all) == 0 {
 		return nil
 	}
 	return all[len(all)-1]
 }
 
-// commandsOf returns the commands of a script. After cd, paths are those that the files have from where the script begins.
-func commandsOf(script string) (all [][]string) {
-	folder := ""
-	for _, part := range separator().Split(output().ReplaceAllString(script, ""), -1) {
+// splitShellCommands returns the commands of a script. After cd, paths are those that the files have from where the script begins.
+func splitShellCommands(script string) (all [][]string) {
+	dir := ""
+	for _, part := range commandSeparator().Split(redirectOrComment().ReplaceAllString(script, ""), -1) {
 		words := shellWord().FindAllString(part, -1)
 		for i, word := range words {
 			words[i] = strings.Trim(strings.NewReplacer(`"`, "", "'", "").Replace(word), "`")
 		}
 		if len(words) == 2 && words[0] == "cd" && !path.IsAbs(words[1]) {
-			folder = path.Join(folder, words[1])
-			if strings.Contains(folder, "$") { // mostly the script's own
-				folder = ""
+			dir = path.Join(dir, words[1])
+			if strings.Contains(dir, "$") { // mostly the script's own
+				dir = ""
 			}
 			continue
 		}
 		for i, word := range words {
-			if folder != "" && !strings.HasPrefix(word, "-") && !path.IsAbs(word) && (i > 0 || strings.Contains(word, "/")) {
-				words[i] = path.Join(folder, word)
+			if dir != "" && !strings.HasPrefix(word, "-") && !path.IsAbs(word) && (i > 0 || strings.Contains(word, "/")) {
+				words[i] = path.Join(dir, word)
 			}
 		}
 		all = append(all, words)
@@ -114,14 +114,14 @@ func commandsOf(script string) (all [][]string) {
 	return all
 }
 
-// takesArgs reports whether a script has the macro ${args}, and no variable by this name.
-func takesArgs(script string) bool {
+// hasArgsMacro reports whether a script has the macro ${args}, and no variable by this name.
+func hasArgsMacro(script string) bool {
 	return strings.Contains(script, "${args}") && !ownArgs().MatchString(script)
 }
 
-// script returns a script with the parameters in place of ${args}.
-func (p *Program) script(items []string, i int, params sweeps.Params) string {
-	args := Quoted(p.args(Receiver(items), params, slices.Sorted(maps.Keys(params)))...)
+// expandArgsInScript returns a script with the parameters in place of ${args}.
+func (p *Program) expandArgsInScript(items []string, i int, params sweeps.Params) string {
+	args := Quoted(p.expandArgs(Receiver(items), params, slices.Sorted(maps.Keys(params)))...)
 	return strings.ReplaceAll(items[i], "${args}", args)
 }
 

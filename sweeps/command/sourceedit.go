@@ -8,36 +8,36 @@ import (
 
 // This file changes the source of a program so that a sweep can set its constants.
 
-// change lets a program read a constant from outside: in words, and as an edit of the file that is started.
-type change struct {
+// sourceChange lets a program read a constant from outside: in words, and as an edit of the file that is started.
+type sourceChange struct {
 	advice string
-	edit   edit
+	edit   lineEdit
 }
 
-// edit replaces text in a line. The line is 0 if the change must be made manually.
-type edit struct {
-	line     int
-	old, new string
-	option   string // a statement that declares an option, to put before another line; empty if the program reads its environment
-	before   int
+// lineEdit replaces text in a line. The line is 0 if the change must be made manually.
+type lineEdit struct {
+	line       int
+	old, new   string
+	option     string // a statement that declares an option, to put before another line; empty if the program reads its environment
+	optionLine int
 }
 
-// edit returns the edit that puts an expression in place of a constant's value; none if it is not sure.
-func (s *source) edit(c constant, expression string, sure bool) edit {
-	e := edit{old: c.key + c.value, new: c.key + expression}
+// constantEdit returns the edit that puts an expression in place of a constant's value; none if it is not sure.
+func (s *source) constantEdit(c constant, expression string, sure bool) lineEdit {
+	e := lineEdit{old: c.key + c.value, new: c.key + expression}
 	if sure {
-		e.line = s.line(c.at)
+		e.line = s.lineAt(c.offset)
 	}
 	return e
 }
 
-// outermost matches the beginnings of statements that are in no other.
-var outermost = lazyregexp.New(`(?m)^[A-Za-z_]`)
+// topLevelStatement matches the beginnings of statements that are in no other.
+var topLevelStatement = lazyregexp.New(`(?m)^[A-Za-z_]`)
 
-// function returns where the function or the class begins that a place is in; -1 if it is in none.
-func (s *source) function(at int) int {
+// enclosingDefinition returns where the function or the class begins that a place is in; -1 if it is in none.
+func (s *source) enclosingDefinition(at int) int {
 	begin := -1
-	for _, m := range outermost().FindAllStringIndex(s.code()[:at], -1) {
+	for _, m := range topLevelStatement().FindAllStringIndex(s.code()[:at], -1) {
 		begin = m[0]
 	}
 	if begin >= 0 && (strings.HasPrefix(s.code()[begin:], "def ") || strings.HasPrefix(s.code()[begin:], "async def ") || strings.HasPrefix(s.code()[begin:], "class ")) {
@@ -53,43 +53,43 @@ var (
 
 // Edit returns the source of the file that is started, changed so that the program reads these parameters, and the lines that change, as
 // diff shows them. Without the parameters, the program runs as before. There are no lines if the change must be made manually.
-func (p *Program) Edit(text string, names []string) (changed string, shown []string) {
-	lines, end := strings.SplitAfter(text, "\n"), "\n"
+func (p *Program) Edit(text string, names []string) (changed string, diff []string) {
+	lines, newline := strings.SplitAfter(text, "\n"), "\n"
 	if strings.Contains(text, "\r\n") {
-		end = "\r\n"
+		newline = "\r\n"
 	}
-	first, variables := len(lines), false
-	put := map[int]string{} // what to put before a line
+	first, needsOS := len(lines), false
+	insertions := map[int]string{} // what to put before a line
 	for _, name := range names {
-		e := p.replace[strings.ToLower(name)].edit
+		e := p.constantChanges[strings.ToLower(name)].edit
 		if e.line == 0 || e.line > len(lines) || strings.Count(lines[e.line-1], e.old) != 1 {
 			return "", nil
 		}
 		lines[e.line-1] = strings.Replace(lines[e.line-1], e.old, e.new, 1)
 		first = min(first, e.line)
 		if e.option == "" {
-			variables = true
+			needsOS = true
 			continue
 		}
-		at := lines[e.before-1]
-		put[e.before] += at[:len(at)-len(strings.TrimLeft(at, " \t"))] + e.option + end
+		at := lines[e.optionLine-1]
+		insertions[e.optionLine] += at[:len(at)-len(strings.TrimLeft(at, " \t"))] + e.option + newline
 	}
 	s := &source{text: text}
-	if at := importsOS().FindStringIndex(s.code()); variables && (at == nil || s.line(at[0]) >= first) {
+	if at := importsOS().FindStringIndex(s.code()); needsOS && (at == nil || s.lineAt(at[0]) >= first) {
 		at = firstImport().FindStringIndex(s.code())
-		if at == nil || s.line(at[0]) >= first {
+		if at == nil || s.lineAt(at[0]) >= first {
 			return "", nil
 		}
-		put[s.line(at[0])] = "import os" + end
+		insertions[s.lineAt(at[0])] = "import os" + newline
 	}
 	for i, before := range strings.SplitAfter(text, "\n") {
-		for line := range strings.Lines(put[i+1]) {
-			shown = append(shown, "+"+strings.TrimRight(line, "\r\n"))
+		for line := range strings.Lines(insertions[i+1]) {
+			diff = append(diff, "+"+strings.TrimRight(line, "\r\n"))
 		}
 		if lines[i] != before {
-			shown = append(shown, "-"+strings.TrimRight(before, "\r\n"), "+"+strings.TrimRight(lines[i], "\r\n"))
+			diff = append(diff, "-"+strings.TrimRight(before, "\r\n"), "+"+strings.TrimRight(lines[i], "\r\n"))
 		}
-		lines[i] = put[i+1] + lines[i]
+		lines[i] = insertions[i+1] + lines[i]
 	}
-	return strings.Join(lines, ""), shown
+	return strings.Join(lines, ""), diff
 }

@@ -23,17 +23,17 @@ type Declared struct {
 // first one.
 func (p *Program) Declared() (all []Declared) {
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
-		if o := p.options[name]; strings.EqualFold(name, underscored(strings.TrimLeft(o.Name, "-"))) { // one option has several names
+		if o := p.options[name]; strings.EqualFold(name, withUnderscores(strings.TrimLeft(o.Name, "-"))) { // one option has several names
 			all = append(all, Declared{name, o})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Declared) int { return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line)) })
 	sub := ""
 	return slices.DeleteFunc(all, func(d Declared) bool {
-		if sub == "" && len(d.commands) > 0 {
-			sub = d.commands[0]
+		if sub == "" && len(d.subcommands) > 0 {
+			sub = d.subcommands[0]
 		}
-		return d.commands != nil && !slices.Contains(d.commands, sub)
+		return d.subcommands != nil && !slices.Contains(d.subcommands, sub)
 	})
 }
 
@@ -49,17 +49,17 @@ func (p *Program) Offers(named []string, read func(file string) ([]byte, error))
 	if p.TakesAnyKey() {
 		named = nil
 	}
-	for i, file := range append([]string{p.settingsFile()}, named...) {
+	for i, file := range append([]string{p.defaultConfigFile()}, named...) {
 		keys := ConfigKeys(file, read)
 		isDefaultConfig := i == 0 && len(keys) > 0
 		if isDefaultConfig || slices.ContainsFunc(keys, promises) || slices.ContainsFunc(keys, Declared.Varies) {
-			return withKeys(all, keys), file
+			return mergeConfigKeys(all, keys), file
 		}
 	}
-	slices.SortStableFunc(p.settings, func(a, b Declared) int { return cmp.Compare(a.Line, b.Line) })
+	slices.SortStableFunc(p.tunables, func(a, b Declared) int { return cmp.Compare(a.Line, b.Line) })
 	declared := len(all) > 0
-	for _, d := range p.settings {
-		if p.options[d.Parameter] == nil && (!declared || p.replace[d.Parameter].advice != "") { // a second constant of the name takes the advice away
+	for _, d := range p.tunables {
+		if p.options[d.Parameter] == nil && (!declared || p.constantChanges[d.Parameter].advice != "") { // a second constant of the name takes the advice away
 			all = append(all, d)
 		}
 	}
@@ -72,11 +72,11 @@ func ConfigKeys(file string, read func(file string) ([]byte, error)) []Declared 
 	if err != nil || !SettingsFormat(file) {
 		return nil
 	}
-	return settingsIn(file, text)
+	return configDeclarations(file, text)
 }
 
-// withKeys adds the keys of a config file to options. An option of the same name overrides a key if it has a default of its own.
-func withKeys(options, keys []Declared) []Declared {
+// mergeConfigKeys adds the keys of a config file to options. An option of the same name overrides a key if it has a default of its own.
+func mergeConfigKeys(options, keys []Declared) []Declared {
 	for _, k := range keys {
 		switch i := slices.IndexFunc(options, func(o Declared) bool { return o.Parameter == k.Parameter }); {
 		case i < 0:
@@ -93,35 +93,35 @@ func (p *Program) Nameless() Nameless {
 	if p == nil {
 		return Nameless{}
 	}
-	return p.nameless
+	return p.unnamedMetric
 }
 
-// words are the words of the parameter's name.
-func (d Declared) words() []string {
+// nameWords are the words of the parameter's name.
+func (d Declared) nameWords() []string {
 	name := strings.ReplaceAll(strings.ToLower(d.Parameter), "learning_rate", "lr")
 	return strings.FieldsFunc(name, func(r rune) bool { return r == '_' || r == '.' })
 }
 
 // Words is how many words the parameter's name has. learning_rate counts as lr.
-func (d Declared) Words() int { return len(d.words()) }
+func (d Declared) Words() int { return len(d.nameWords()) }
 
-// promising are words in the names of options that sweeps are mostly about, the first ones most of all.
-var promising = strings.Fields("lr rate eta hidden width dim units embed layers depth batch dropout decay momentum optimizer alpha gamma")
+// hyperparameterWords are words in the names of options that sweeps are mostly about, the first ones most of all.
+var hyperparameterWords = strings.Fields("lr rate eta hidden width dim units embed layers depth batch dropout decay momentum optimizer alpha gamma")
 
-// tests are words in the names of options that change how a model is tested, and not the model.
-var tests = strings.Fields("eval evaluation test val valid validation")
+// evaluationWords are words in the names of options that change how a model is tested, and not the model.
+var evaluationWords = strings.Fields("eval evaluation test val valid validation")
 
-// qualifying are words that make a promising name that of a detail, as in min_lr and ema_decay. Many runs ignore such an option: the
+// detailWords are words that make a promising name that of a detail, as in min_lr and ema_decay. Many runs ignore such an option: the
 // default schedule may have no steps, and averaging may be off.
-var qualifying = strings.Fields("min warmup final end noise cycle ema sched scheduler schedule step steps epoch epochs patience factor power")
+var detailWords = strings.Fields("min warmup final end noise cycle ema sched scheduler schedule step steps epoch epochs patience factor power")
 
 // isDetail reports whether the option only adjusts a schedule or another optional feature.
 func (d Declared) isDetail() bool {
-	words := d.words()
+	words := d.nameWords()
 	has := func(list ...string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(list, word) })
 	}
-	isQualified := has(promising...) && has(qualifying...)
+	isQualified := has(hyperparameterWords...) && has(detailWords...)
 	isSchedule := has("decay", "gamma", "drop") && has("lr")
 	isDecayRate := has("decay") && has("rate") && !has("weight")
 	return isQualified || isSchedule || isDecayRate
@@ -130,11 +130,11 @@ func (d Declared) isDetail() bool {
 // Promise says how likely a first sweep varies the option: the lower, the likelier. It is negative unless the name says that the option
 // affects every run, and there are values to try.
 func (d Declared) Promise() int {
-	words := d.words()
-	if len(d.Tries()) == 0 || d.isDetail() || slices.ContainsFunc(words, func(word string) bool { return slices.Contains(tests, word) }) {
+	words := d.nameWords()
+	if len(d.Tries()) == 0 || d.isDetail() || slices.ContainsFunc(words, func(word string) bool { return slices.Contains(evaluationWords, word) }) {
 		return -1
 	}
-	return slices.IndexFunc(promising, func(word string) bool {
+	return slices.IndexFunc(hyperparameterWords, func(word string) bool {
 		// Most rates are not learning rates.
 		return slices.Contains(words, word) && (word != "rate" || len(words) == 1 || slices.Contains(words, "learn"))
 	})
@@ -142,29 +142,29 @@ func (d Declared) Promise() int {
 
 // Listed reports whether a first sweep file mentions the option. Installed packages declare many options that few users change.
 func (d Declared) Listed() bool {
-	return !d.Installed || d.Resumes() || slices.ContainsFunc(d.words(), func(word string) bool { return word == "epochs" || slices.Contains(promising, word) })
+	return !d.Installed || d.Resumes() || slices.ContainsFunc(d.nameWords(), func(word string) bool { return word == "epochs" || slices.Contains(hyperparameterWords, word) })
 }
 
 // Begins reports whether the program trains or evaluates only if the option says so, as with do_train.
 func (d Declared) Begins() bool {
-	words := d.words()
+	words := d.nameWords()
 	return len(words) == 2 && words[0] == "do" && slices.Contains([]string{"train", "eval", "evaluate"}, words[1]) && d.Value() == "false"
 }
 
-// settingUp are words in the names of options that say what a run is, rather than how it trains.
-var settingUp = strings.Fields("seed mode phase split device backend data dataset format command action task log level size timeout interval time port gpu workers verbose version")
+// setupWords are words in the names of options that say what a run is, rather than how it trains.
+var setupWords = strings.Fields("seed mode phase split device backend data dataset format command action task log level size timeout interval time port gpu workers verbose version")
 
 // Varies reports whether a first sweep could vary the option if no other one promises more: a number with a point, or one of several choices.
 func (d Declared) Varies() bool {
-	if d.isDetail() || slices.ContainsFunc(d.words(), func(word string) bool { return slices.Contains(settingUp, word) }) {
+	if d.isDetail() || slices.ContainsFunc(d.nameWords(), func(word string) bool { return slices.Contains(setupWords, word) }) {
 		return false
 	}
-	return len(d.Tries()) > 0 && (strings.ContainsAny(d.Default, ".") || strings.Contains(d.Type, "float") || len(texts(d.Choices)) > 1)
+	return len(d.Tries()) > 0 && (strings.ContainsAny(d.Default, ".") || strings.Contains(d.Type, "float") || len(stringLiterals(d.Choices)) > 1)
 }
 
 // Tries returns the values that a first sweep could try: the option's choices, or numbers around its default. They are text for a sweep file.
 func (d Declared) Tries() (values []string) {
-	if choices := texts(d.Choices); len(choices) > 1 {
+	if choices := stringLiterals(d.Choices); len(choices) > 1 {
 		for _, c := range choices[:min(len(choices), 4)] {
 			values = append(values, strconv.Quote(c))
 		}
@@ -180,21 +180,21 @@ func (d Declared) Tries() (values []string) {
 		}
 		return []string{strconv.Itoa(int(n) / 2), d.Default, strconv.Itoa(int(n) * 2)}
 	case n >= 0.9 && n < 1: // it is close to 1 on purpose, such as momentum
-		return []string{below1(3 * (1 - n)), number(n), below1((1 - n) / 3)}
+		return []string{formatOneMinus(3 * (1 - n)), formatShortFloat(n), formatOneMinus((1 - n) / 3)}
 	case n > 0.1 && n < 1: // a part of something, such as dropout
-		return []string{number(n / 2), number(n), number((1 + n) / 2)}
+		return []string{formatShortFloat(n / 2), formatShortFloat(n), formatShortFloat((1 + n) / 2)}
 	}
-	return []string{number(n / 10), number(n), number(n * 10)}
+	return []string{formatShortFloat(n / 10), formatShortFloat(n), formatShortFloat(n * 10)}
 }
 
-// number prints a number with few digits, so that a sweep file has a floating-point number.
-func number(n float64) string {
+// formatShortFloat prints a number with few digits, so that a sweep file has a floating-point number.
+func formatShortFloat(n float64) string {
 	n, _ = strconv.ParseFloat(strconv.FormatFloat(n, 'g', 3, 64), 64) // it was printed a moment ago
 	return pyFloat(n)
 }
 
-// below1 prints the number that is about so much less than 1.
-func below1(less float64) string {
+// formatOneMinus prints the number that is about so much less than 1.
+func formatOneMinus(less float64) string {
 	less, _ = strconv.ParseFloat(strconv.FormatFloat(less, 'g', 1, 64), 64) // it was printed a moment ago
 	return pyFloat(1 - less)
 }
@@ -210,13 +210,13 @@ func (d Declared) Value() string {
 	case d.Switch != nil && d.Default == "": // the value of a switch that is left out
 		return strconv.FormatBool(d.Switch["False"] != "" && d.Switch["True"] == "")
 	case d.Default != "" && quotedText().FindString(d.Default) == d.Default:
-		return strconv.Quote(texts(d.Default)[0])
+		return strconv.Quote(stringLiterals(d.Default)[0])
 	}
 	return ""
 }
 
-// device matches values that stand for a GPU.
-var device = lazyregexp.New(`^"(?:cuda|gpu)(?::\d+)?"$`)
+// gpuDevice matches values that stand for a GPU.
+var gpuDevice = lazyregexp.New(`^"(?:cuda|gpu)(?::\d+)?"$`)
 
 // OnProcessor returns the value with which a program trains on the CPU, if it uses a GPU by default; else it is empty.
 func (d Declared) OnProcessor() string {
@@ -224,7 +224,7 @@ func (d Declared) OnProcessor() string {
 	switch value := d.Value(); {
 	case value == "true" && (slices.Contains(words, "cuda") || slices.Contains(words, "gpu")):
 		return "false"
-	case device().MatchString(value):
+	case gpuDevice().MatchString(value):
 		return "cpu"
 	}
 	return ""

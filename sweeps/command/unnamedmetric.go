@@ -17,34 +17,34 @@ type Nameless struct {
 	Line    int    // of the source
 }
 
-// hole is where a program prints the value of an expression.
-type hole struct {
+// printedExpression is where a program prints the value of an expression.
+type printedExpression struct {
 	expression string
-	before     string // what is printed between the hole before it and this one
-	number     bool   // it is formatted as a number
+	prefix     string // what is printed between the hole before it and this one
+	isNumber   bool   // it is formatted as a number
 }
 
 var (
-	printing = lazyregexp.New(`\bprint[ \t]*\(`)
-	// reporting matches other ways to report results, which have names.
-	reporting = lazyregexp.New(`(?i)\blogg(?:er|ing)\b|\blog_|wandb|mlflow|SummaryWriter|\.fit\(|callbacks`)
-	// formatted matches a text into which values are put: "…" % (a, b) or "…".format(a, b).
-	formatted = lazyregexp.New(`(?s)^[rRuU]?("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')\s*(?:%\s*(.+)|\.format\((.*)\))$`)
-	verbatim  = lazyregexp.New(`^([rRuUfF]*)("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')$`)
-	percents  = lazyregexp.New(`%[-+ #0]*[\d.*]*[a-zA-Z]`)
-	braces    = lazyregexp.New(`\{([^{}:!]*)[^{}]*\}`)
-	lettered  = lazyregexp.New(`\pL`)
-	// pairs matches a dict, which is printed with its names.
-	pairs = lazyregexp.New(`["']\s*:|\bdict\(`)
+	printCall = lazyregexp.New(`\bprint[ \t]*\(`)
+	// metricLogging matches other ways to report results, which have names.
+	metricLogging = lazyregexp.New(`(?i)\blogg(?:er|ing)\b|\blog_|wandb|mlflow|SummaryWriter|\.fit\(|callbacks`)
+	// formatExpression matches a text into which values are put: "…" % (a, b) or "…".format(a, b).
+	formatExpression = lazyregexp.New(`(?s)^[rRuU]?("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')\s*(?:%\s*(.+)|\.format\((.*)\))$`)
+	stringLiteral    = lazyregexp.New(`^([rRuUfF]*)("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')$`)
+	percentField     = lazyregexp.New(`%[-+ #0]*[\d.*]*[a-zA-Z]`)
+	braceField       = lazyregexp.New(`\{([^{}:!]*)[^{}]*\}`)
+	anyLetter        = lazyregexp.New(`\pL`)
+	// dictLiteral matches a dict, which is printed with its names.
+	dictLiteral = lazyregexp.New(`["']\s*:|\bdict\(`)
 )
 
 // escapes are what stands for blanks in texts of Python.
 var escapes = strings.NewReplacer(`\t`, "\t", `\n`, "\n", `\r`, "\n")
 
-// findNameless finds the likeliest result that the first file prints without a name. There is none if any file reports a result with a name.
-func findNameless(files []*source) (found Nameless) {
+// findUnnamedMetric finds the likeliest result that the first file prints without a name. There is none if any file reports a result with a name.
+func findUnnamedMetric(files []*source) (found Nameless) {
 	for i, s := range files {
-		result, named := s.nameless()
+		result, named := s.findUnnamedMetric()
 		if named || (i == 0 && result.Name == "") {
 			return Nameless{}
 		}
@@ -55,38 +55,38 @@ func findNameless(files []*source) (found Nameless) {
 	return found
 }
 
-// nameless finds the likeliest result that a file prints without a name, and whether it reports any with a name.
-func (s *source) nameless() (found Nameless, named bool) {
-	if reporting().MatchString(s.code()) {
+// findUnnamedMetric finds the likeliest result that a file prints without a name, and whether it reports any with a name.
+func (s *source) findUnnamedMetric() (found Nameless, named bool) {
+	if metricLogging().MatchString(s.code()) {
 		return found, true
 	}
 	var names []string
 	at := map[string]Nameless{}
-	for _, call := range printing().FindAllStringIndex(s.code(), -1) {
-		holes, end := s.holes(call[1])
+	for _, call := range printCall().FindAllStringIndex(s.code(), -1) {
+		holes, end := s.printedExpressions(call[1])
 		for i, h := range holes {
-			o := sweeps.LikelyObjective(word().FindAllString(h.expression, -1))
+			o := sweeps.LikelyObjective(identifier().FindAllString(h.expression, -1))
 			switch {
 			case o.Name == "":
-			case lettered().MatchString(h.before), pairs().MatchString(h.expression):
+			case anyLetter().MatchString(h.prefix), dictLiteral().MatchString(h.expression):
 				return Nameless{}, true
 			case at[o.Name].Pattern == "":
 				after := end
 				if i+1 < len(holes) {
-					after = holes[i+1].before
+					after = holes[i+1].prefix
 				}
-				names, at[o.Name] = append(names, o.Name), Nameless{o, patternOf(holes[:i+1], after, i+1 == len(holes)), s.line(call[0])}
+				names, at[o.Name] = append(names, o.Name), Nameless{o, patternForLastValue(holes[:i+1], after, i+1 == len(holes)), s.lineAt(call[0])}
 			}
 		}
 	}
 	return at[sweeps.LikelyObjective(names).Name], false
 }
 
-// holes returns the values that a call of print prints, and the text behind the last one.
-func (s *source) holes(at int) (all []hole, end string) {
+// printedExpressions returns the values that a call of print prints, and the text behind the last one.
+func (s *source) printedExpressions(at int) (all []printedExpression, end string) {
 	text := ""
 	add := func(expression, format string) {
-		all, text = append(all, hole{strings.TrimSpace(expression), strings.ReplaceAll(text, "\x00", "%"), strings.Contains(format, ".")}), ""
+		all, text = append(all, printedExpression{strings.TrimSpace(expression), strings.ReplaceAll(text, "\x00", "%"), strings.Contains(format, ".")}), ""
 	}
 	fill := func(template string, places *regexp.Regexp, values []string) {
 		template = escapes.Replace(template)
@@ -105,28 +105,28 @@ func (s *source) holes(at int) (all []hole, end string) {
 		}
 		text += template[from:]
 	}
-	for i, f := range s.list(at) {
+	for i, f := range s.parseFields(at) {
 		if f.name != "" { // sep, end, file or flush
 			continue
 		}
 		if i > 0 {
 			text += " "
 		}
-		if m := formatted().FindStringSubmatch(f.value); m != nil {
-			list, places := &source{text: m[3]}, braces()
+		if m := formatExpression().FindStringSubmatch(f.value); m != nil {
+			list, places := &source{text: m[3]}, braceField()
 			if m[2] != "" {
-				list, places = &source{text: strings.TrimSuffix(strings.TrimPrefix(m[2], "("), ")")}, percents()
+				list, places = &source{text: strings.TrimSuffix(strings.TrimPrefix(m[2], "("), ")")}, percentField()
 			}
 			var values []string
-			for _, v := range list.list(0) {
+			for _, v := range list.parseFields(0) {
 				values = append(values, v.value)
 			}
 			fill(strings.ReplaceAll(m[1][1:len(m[1])-1], "%%", "\x00"), places, values)
 			text = strings.ReplaceAll(text, "\x00", "%")
-		} else if m := verbatim().FindStringSubmatch(f.value); m == nil {
+		} else if m := stringLiteral().FindStringSubmatch(f.value); m == nil {
 			add(f.value, "")
 		} else if strings.ContainsAny(m[1], "fF") {
-			fill(m[2][1:len(m[2])-1], braces(), nil)
+			fill(m[2][1:len(m[2])-1], braceField(), nil)
 		} else {
 			text += escapes.Replace(m[2][1 : len(m[2])-1])
 		}
@@ -134,22 +134,22 @@ func (s *source) holes(at int) (all []hole, end string) {
 	return all, text
 }
 
-// patternOf returns the expression that finds the value of the last hole in a printed line.
-func patternOf(holes []hole, after string, last bool) string {
+// patternForLastValue returns the expression that finds the value of the last hole in a printed line.
+func patternForLastValue(holes []printedExpression, after string, last bool) string {
 	value := `([-+.\w]+)`
-	if target := holes[len(holes)-1]; !target.number && word().FindString(target.expression) == target.expression { // PyTorch prints 0.25 as tensor(0.25, device='cuda:0')
+	if target := holes[len(holes)-1]; !target.isNumber && identifier().FindString(target.expression) == target.expression { // PyTorch prints 0.25 as tensor(0.25, device='cuda:0')
 		value = `(?:tensor\()?` + value + `(?:, [^)]*\)|\))?`
 	}
 	var b strings.Builder
 	for i, h := range holes {
-		if line := strings.LastIndexByte(h.before, '\n'); line >= 0 {
+		if line := strings.LastIndexByte(h.prefix, '\n'); line >= 0 {
 			b.Reset()
-			h.before = h.before[line+1:]
+			h.prefix = h.prefix[line+1:]
 		}
 		if b.Len() == 0 {
 			b.WriteString("^")
 		}
-		b.WriteString(regexp.QuoteMeta(h.before))
+		b.WriteString(regexp.QuoteMeta(h.prefix))
 		if i+1 < len(holes) {
 			b.WriteString(".*?")
 		}

@@ -15,7 +15,7 @@ import (
 // This file knows programs whose source declares no options. Such a program may read the parameters from its environment, or
 // not at all.
 
-const parsers = `(?i)argv|argparse|parser\b|optparse|getopt|docopt|swath|\b(?:wandb|run)\.config\b|hydra|from_cli|absl|\bflags\b|(?:^|[^-\w])cli\b|click|typer|` +
+const parameterReaders = `(?i)argv|argparse|parser\b|optparse|getopt|docopt|swath|\b(?:wandb|run)\.config\b|hydra|from_cli|absl|\bflags\b|(?:^|[^-\w])cli\b|click|typer|` +
 	`\bfire\b|plac\b|tyro|\bgin\b|sacred|optuna|\bray\b|exec\(|runpy|stdin|(?-i:\binput\()|subprocess`
 
 var (
@@ -25,51 +25,51 @@ var (
 		`\bcli\b|click|typer|\bfire\b|\bplac\b|tyro|gin\b|sacred|mlflow|optuna|\bray\b|exec\(|runpy|stdin|(?-i:\binput\()|subprocess|json|yaml|toml|` +
 		`commandargs|\bfor \w+(?:;|\s+do\b)|\bimport main\b|\.main\(|\$[@*#\d]|\$\{[@*#\d]`)
 	// pythonMayRead is the same for Python. A config file is no way for a parameter to arrive.
-	pythonMayRead = lazyregexp.New(parsers)
+	pythonMayRead = lazyregexp.New(parameterReaders)
 	// fileVariable matches the name of a config file that a source takes from a variable.
 	fileVariable = lazyregexp.New(`environ\.get\(\s*["'](\w+)["']\s*,\s*["']([^"']+\.(?:ya?ml|json|toml|ini|cfg|conf))["']`)
-	// variable matches the names of variables that a source reads from its environment.
-	variable = lazyregexp.New(`(?:getenv\(|environ(?:\.get\(|\.pop\(|\[)|\bENV\[|process\.env\.)\s*["']?(\w+)|\$\{?([A-Za-z_]\w*)`)
+	// envVariableRead matches the names of variables that a source reads from its environment.
+	envVariableRead = lazyregexp.New(`(?:getenv\(|environ(?:\.get\(|\.pop\(|\[)|\bENV\[|process\.env\.)\s*["']?(\w+)|\$\{?([A-Za-z_]\w*)`)
 	// arithmetic matches what a shell computes, where a variable needs no dollar sign.
 	arithmetic = lazyregexp.New(`\(\((?:[^()]|\([^()]*\))*\)\)`)
-	word       = lazyregexp.New(`[A-Za-z_]\w*`)
-	// imported matches where Python gets settings or arguments from another module, which may be one that was not read.
-	imported = lazyregexp.New(`(?mi)^\s*(?:from\s+\S*(?:args|arguments|config|cfg|settings|options|flags|params)\w*\s+import\s+(?-i:[a-z*])|(?:from\s+\S+\s+)?import\s.*\b(?:get_|parse_)?(?:args|config|cfg|settings|options|opts?|flags|params)\b)|\bparse_\w*(?:args|arguments|options|opts|flags|config|params)\(|\.main\(|\bimport main\b`)
-	// unrelated matches what has a word of mayRead in Python, but reads nothing: comments, and the readers of other settings.
-	unrelated = lazyregexp.New(`(?m)#.*$|\bbasicConfig\(|(?i:configparser)`)
+	identifier = lazyregexp.New(`[A-Za-z_]\w*`)
+	// configImport matches where Python gets settings or arguments from another module, which may be one that was not read.
+	configImport = lazyregexp.New(`(?mi)^\s*(?:from\s+\S*(?:args|arguments|config|cfg|settings|options|flags|params)\w*\s+import\s+(?-i:[a-z*])|(?:from\s+\S+\s+)?import\s.*\b(?:get_|parse_)?(?:args|config|cfg|settings|options|opts?|flags|params)\b)|\bparse_\w*(?:args|arguments|options|opts|flags|config|params)\(|\.main\(|\bimport main\b`)
+	// irrelevantCode matches what has a word of mayRead in Python, but reads nothing: comments, and the readers of other settings.
+	irrelevantCode = lazyregexp.New(`(?m)#.*$|\bbasicConfig\(|(?i:configparser)`)
 	// ownParser matches how a script uses argparse, and unknownArguments what receives the arguments that it does not know.
 	ownParser        = lazyregexp.New(`(?i)argparse|\w*parser\b`)
 	unknownArguments = lazyregexp.New(`(?:,\s*(\w+)\)?\s*=\s*[\w.()]*)?parse_known_args\([^()]*\)(\[0\])?`)
-	// byNumber matches an argument of Python that is read by its position.
-	byNumber = lazyregexp.New(`(?:len\()?\bsys\.argv(?:\[\d\]|\))`)
+	// argvIndex matches an argument of Python that is read by its position.
+	argvIndex = lazyregexp.New(`(?:len\()?\bsys\.argv(?:\[\d\]|\))`)
 )
 
-// without reads the source of a program that declares no options.
-func (p *Program) without(files []*source) {
-	p.deaf = true
+// readVariablesAndConstants reads the source of a program that declares no options.
+func (p *Program) readVariablesAndConstants(files []*source) {
+	p.readsNoArguments = true
 	p.variables = map[string]string{}
-	p.replace = map[string]change{}
-	if p.python() && !slices.ContainsFunc(files, func(s *source) bool { return pythonMayRead().MatchString(s.text) }) {
+	p.constantChanges = map[string]sourceChange{}
+	if p.isPython() && !slices.ContainsFunc(files, func(s *source) bool { return pythonMayRead().MatchString(s.text) }) {
 		for _, s := range files {
 			if m := fileVariable().FindStringSubmatch(s.text); m != nil {
 				p.variables = map[string]string{strings.ToLower(m[1]): m[1]}
 				p.options = map[string]*Option{strings.ToLower(m[1]): {Name: "--" + m[1], Default: strconv.Quote(m[2])}}
-				p.deaf, p.closed = false, true
+				p.readsNoArguments, p.rejectsUnknown = false, true
 				return
 			}
 		}
 	}
-	p.deaf = !p.python() || ignoresArguments(files, nil)
+	p.readsNoArguments = !p.isPython() || ignoresArguments(files, nil)
 	for i, s := range files {
-		p.deaf = p.deaf && (p.python() || !mayRead().MatchString(s.text))
-		if i == 0 || p.python() {
-			p.defaults(s)
+		p.readsNoArguments = p.readsNoArguments && (p.isPython() || !mayRead().MatchString(s.text))
+		if i == 0 || p.isPython() {
+			p.readVariableDefaults(s)
 		}
-		if p.python() {
-			p.asVariables(s, i > 0)
+		if p.isPython() {
+			p.planEnvVarEdits(s, i > 0)
 		}
-		for _, m := range variable().FindAllStringSubmatch(s.text, -1) {
-			if m[2] == "" || (!p.python() && !sets(s.text, m[2])) {
+		for _, m := range envVariableRead().FindAllStringSubmatch(s.text, -1) {
+			if m[2] == "" || (!p.isPython() && !scriptSetsVariable(s.text, m[2])) {
 				p.variables[strings.ToLower(m[1]+m[2])] = m[1] + m[2]
 			}
 		}
@@ -80,7 +80,7 @@ func (p *Program) without(files []*source) {
 // matches the ways that are accounted for.
 func ignoresArguments(files []*source, known *regexp.Regexp) bool {
 	for i, s := range files {
-		text := unrelated().ReplaceAllString(s.text, "")
+		text := irrelevantCode().ReplaceAllString(s.text, "")
 		if known != nil {
 			text = known.ReplaceAllString(text, "")
 		}
@@ -88,22 +88,22 @@ func ignoresArguments(files []*source, known *regexp.Regexp) bool {
 		if pythonMayRead().MatchString(text) {
 			return false
 		}
-		if i == 0 && slices.ContainsFunc(imported().FindAllString(text, -1), isUnread) {
+		if i == 0 && slices.ContainsFunc(configImport().FindAllString(text, -1), isUnread) {
 			return false
 		}
 	}
-	return !readsWandbConfig(files) && (anyHas(files, loadsConfig()) || !anyHas(files, namesConfig()))
+	return !readsWandbConfig(files) && (anyFileMatches(files, loadsConfig()) || !anyFileMatches(files, namesConfig()))
 }
 
 func readsWandbConfig(files []*source) bool {
-	return anyHas(files, usesWandb()) && anyHas(files, runConfig())
+	return anyFileMatches(files, usesWandb()) && anyFileMatches(files, runConfig())
 }
 
 // MayAskForParameters reports whether a source may get its parameters from swath or W&B, itself or in a module that was not read.
 func MayAskForParameters(text string) bool {
 	files := []*source{{text: text}}
 	isUnread := func(use string) bool { return strings.Contains(use, "import") && !isDefined(use, files) }
-	importsConfig := usesWandb().MatchString(text) && slices.ContainsFunc(imported().FindAllString(text, -1), isUnread)
+	importsConfig := usesWandb().MatchString(text) && slices.ContainsFunc(configImport().FindAllString(text, -1), isUnread)
 	return strings.Contains(strings.ToLower(text), "swath") || readsWandbConfig(files) || importsConfig
 }
 
@@ -114,13 +114,13 @@ var (
 	loadsConfig = lazyregexp.New(`(?i)(?:yaml|json\w*|toml\w*|omegaconf)(?:\(\))?\.\w*load|\b(?:import|from) (?:ruamel\.)?yaml|configparser`)
 )
 
-func anyHas(files []*source, pattern *regexp.Regexp) bool {
+func anyFileMatches(files []*source, pattern *regexp.Regexp) bool {
 	return slices.ContainsFunc(files, func(s *source) bool { return pattern.MatchString(s.text) })
 }
 
 // isDefined reports whether a statement names one of the program's modules, or one of its functions.
 func isDefined(use string, files []*source) bool {
-	return slices.ContainsFunc(word().FindAllString(use, -1), func(name string) bool {
+	return slices.ContainsFunc(identifier().FindAllString(use, -1), func(name string) bool {
 		return slices.ContainsFunc(files, func(s *source) bool {
 			isModule := s.name == name+".py" || s.name == name+"/__init__.py"
 			return isModule || (name != "main" && strings.Contains(s.text, "def "+name+"("))
@@ -135,7 +135,7 @@ func discardsUnknown(files []*source) bool {
 			return false
 		}
 		for _, m := range unknownArguments().FindAllStringSubmatch(s.text, -1) {
-			uses := slices.DeleteFunc(word().FindAllString(s.code(), -1), func(name string) bool { return name != m[1] })
+			uses := slices.DeleteFunc(identifier().FindAllString(s.code(), -1), func(name string) bool { return name != m[1] })
 			if isDiscarded := m[1] == "_" || len(uses) == 1 || m[2] != ""; !isDiscarded {
 				return false
 			}
@@ -144,8 +144,8 @@ func discardsUnknown(files []*source) bool {
 	return ignoresArguments(files, ownParser())
 }
 
-// sets reports whether a shell's script sets a variable itself, other than to a default: lr=${lr:-0.1}.
-func sets(script, name string) bool {
+// scriptSetsVariable reports whether a shell's script sets a variable itself, other than to a default: lr=${lr:-0.1}.
+func scriptSetsVariable(script, name string) bool {
 	for line := range strings.Lines(script) {
 		value, is := strings.CutPrefix(strings.TrimPrefix(strings.TrimSpace(line), "export "), name+"=")
 		if is && !strings.Contains(value, "${"+name) {
@@ -157,33 +157,33 @@ func sets(script, name string) bool {
 
 // Unread returns the parameters that a program does not get, as far as its source tells, and what to do so that it does.
 func (p *Program) Unread(names []string) (unread []string, advice string) {
-	isReadable := p.deaf || p.ordered || p.lenient
-	if !isReadable || p.incomplete {
+	isReadable := p.readsNoArguments || p.hasUnnamedPositionals || p.ignoresUnknown
+	if !isReadable || p.isIncomplete {
 		return nil, ""
 	}
 	var replace []string
 	for _, name := range names {
-		if p.variables[strings.ToLower(name)] != "" || slices.Contains(p.places, name) {
+		if p.variables[strings.ToLower(name)] != "" || slices.Contains(p.positionals, name) {
 			continue
 		}
-		if p.lenient && (p.HasOption(name) || p.abbreviates(name, nil) || name == sweeps.SeedParam) {
+		if p.ignoresUnknown && (p.HasOption(name) || p.isOptionAbbreviation(name, nil) || name == sweeps.SeedParam) {
 			continue
 		}
 		unread = append(unread, name)
-		if advice := p.replace[strings.ToLower(name)].advice; advice != "" {
+		if advice := p.constantChanges[strings.ToLower(name)].advice; advice != "" {
 			replace = append(replace, advice)
 		}
 	}
 	switch {
 	case unread == nil:
 		return nil, ""
-	case p.ordered:
+	case p.hasUnnamedPositionals:
 		return unread, `it takes positional arguments, so list the parameters in their order, as in command: ["${interpreter}", "${program}", "${` + strings.Join(unread, `}", "${`) + `}"]`
-	case p.lenient:
+	case p.ignoresUnknown:
 		return unread, "it ignores unknown options, so declare one, or correct the name: " + p.Instead(unread[0])
 	case len(replace) > 0:
 		return unread, strings.Join(replace, ", and ")
-	case p.style == key:
+	case p.style == styleKeyValue:
 		return unread, fmt.Sprintf("use $(%s) in it", unread[0])
 	}
 	variables := "variable "
@@ -196,7 +196,7 @@ func (p *Program) Unread(names []string) (unread []string, advice string) {
 // Passes reports whether a task's command has a macro for all parameters.
 func Passes(task *sweeps.Task) bool {
 	for i, item := range task.Command {
-		if macro, _ := Macro(item); strings.HasPrefix(macro, "args") || (IsScript(task.Command, i) && takesArgs(item)) {
+		if macro, _ := Macro(item); strings.HasPrefix(macro, "args") || (IsScript(task.Command, i) && hasArgsMacro(item)) {
 			return true
 		}
 	}
@@ -213,7 +213,7 @@ func PassesEach(task *sweeps.Task) bool {
 func (v Values) Variables(items []string, params sweeps.Params) (env []string) {
 	p := v.program()
 	read := maps.Clone(p.variables)
-	if p.style != named {
+	if p.style != styleStandard {
 		read = nil // they are arguments
 	}
 	for i, item := range items {
@@ -221,22 +221,22 @@ func (v Values) Variables(items []string, params sweeps.Params) (env []string) {
 			continue
 		}
 		var names []string
-		for _, m := range variable().FindAllStringSubmatch(item, -1) {
+		for _, m := range envVariableRead().FindAllStringSubmatch(item, -1) {
 			names = append(names, m[2])
 		}
 		for _, computed := range arithmetic().FindAllString(item, -1) {
-			names = append(names, word().FindAllString(computed, -1)...)
+			names = append(names, identifier().FindAllString(computed, -1)...)
 		}
 		for _, name := range names {
 			if _, is := params[name]; is {
-				env = append(env, name+"="+(&Program{native: true}).print(params[name]))
+				env = append(env, name+"="+(&Program{isNative: true}).formatValue(params[name]))
 				delete(read, strings.ToLower(name))
 			}
 		}
 	}
 	for name, value := range params {
 		if variable := read[strings.ToLower(name)]; variable != "" {
-			env = append(env, variable+"="+p.print(value))
+			env = append(env, variable+"="+p.formatValue(value))
 		}
 	}
 	slices.Sort(env)

@@ -19,11 +19,11 @@ import (
 // beginning of a name.
 func (p *Program) Lacks(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		if !p.showsAll() || p.incomplete || name == sweeps.SeedParam || slices.Contains(p.known, underscored(name)) {
+		if !p.showsAllOptions() || p.isIncomplete || name == sweeps.SeedParam || slices.Contains(p.mentionedOptions, withUnderscores(name)) {
 			return true
 		}
 		for option := range p.options {
-			if strings.HasPrefix(option, underscored(name)) {
+			if strings.HasPrefix(option, withUnderscores(name)) {
 				return true
 			}
 		}
@@ -32,32 +32,36 @@ func (p *Program) Lacks(names []string) []string {
 }
 
 // IsIncomplete reports whether the program may have options that its source does not show.
-func (p *Program) IsIncomplete() bool { return p.incomplete || p.installed || p.trains != "" }
+func (p *Program) IsIncomplete() bool {
+	return p.isIncomplete || p.isInstalled || p.trainSubcommand != ""
+}
 
 // IsKnown reports whether the source shows all ways in which the program takes parameters.
-func (p *Program) IsKnown() bool { return !p.IsIncomplete() && (p.showsAll() || p.deaf || p.lenient) }
+func (p *Program) IsKnown() bool {
+	return !p.IsIncomplete() && (p.showsAllOptions() || p.readsNoArguments || p.ignoresUnknown)
+}
 
-// showsAll reports whether the program takes only the options that its source shows.
-func (p *Program) showsAll() bool {
-	return p.sets == nil && (p.closed || (p.style == dashed && len(p.options) > 0))
+// showsAllOptions reports whether the program takes only the options that its source shows.
+func (p *Program) showsAllOptions() bool {
+	return p.overrideOption == nil && (p.rejectsUnknown || (p.style == styleDashed && len(p.options) > 0))
 }
 
 // withoutRejected returns the parameters without the inputs of expressions for which the program has no option.
 func (p *Program) withoutRejected(params sweeps.Params, inputs []string) sweeps.Params {
-	if len(inputs) == 0 || !p.showsAll() {
+	if len(inputs) == 0 || !p.showsAllOptions() {
 		return params
 	}
 	passed := maps.Clone(params)
 	for _, name := range inputs {
-		if p.option(name) == nil && !slices.Contains(p.known, underscored(name)) && !p.abbreviates(name, params) {
+		if p.option(name) == nil && !slices.Contains(p.mentionedOptions, withUnderscores(name)) && !p.isOptionAbbreviation(name, params) {
 			delete(passed, name)
 		}
 	}
 	return passed
 }
 
-// abbreviates reports whether a name is the beginning of exactly one option, which no parameter sets.
-func (p *Program) abbreviates(name string, params sweeps.Params) bool {
+// isOptionAbbreviation reports whether a name is the beginning of exactly one option, which no parameter sets.
+func (p *Program) isOptionAbbreviation(name string, params sweeps.Params) bool {
 	matches := map[string]bool{}
 	for _, o := range p.options {
 		if strings.HasPrefix(o.Name, "--"+name) {
@@ -74,7 +78,7 @@ func (p *Program) abbreviates(name string, params sweeps.Params) bool {
 
 // Needs returns the options without which the program does not run, if neither the parameters nor the words of the command give them.
 func (p *Program) Needs(command, names []string) (needed []string) {
-	if p.incomplete {
+	if p.isIncomplete {
 		return nil
 	}
 	sub := cmp.Or(p.Names(command), p.Subcommand(names))
@@ -86,7 +90,7 @@ func (p *Program) Needs(command, names []string) (needed []string) {
 		}
 	}
 	for _, d := range p.Declared() {
-		if p.closed && d.Required && !d.Place && !given[d.Name] && (d.commands == nil || slices.Contains(d.commands, sub)) {
+		if p.rejectsUnknown && d.Required && !d.Place && !given[d.Name] && (d.subcommands == nil || slices.Contains(d.subcommands, sub)) {
 			needed = append(needed, d.Parameter)
 		}
 	}
@@ -95,10 +99,10 @@ func (p *Program) Needs(command, names []string) (needed []string) {
 
 // Nearest returns the parameter of the option that a name most likely means; empty if no option is similar.
 func (p *Program) Nearest(name string) (best string) {
-	most := 0
+	bestScore := 0
 	for _, o := range p.Declared() {
-		if like := likeness(underscored(strings.TrimLeft(name, "-")), o.Parameter); like > most {
-			best, most = o.Parameter, like
+		if score := nameSimilarity(withUnderscores(strings.TrimLeft(name, "-")), o.Parameter); score > bestScore {
+			best, bestScore = o.Parameter, score
 		}
 	}
 	return best
@@ -114,7 +118,7 @@ func (p *Program) Instead(name string) string {
 	switch best := p.Nearest(name); {
 	case best != "":
 		return "write " + best
-	case p.replace[strings.ToLower(name)].advice != "":
+	case p.constantChanges[strings.ToLower(name)].advice != "":
 		return p.Add([]string{name})
 	case len(all) > 10:
 		all = append(all[:10], "…")
@@ -122,9 +126,9 @@ func (p *Program) Instead(name string) string {
 	return "it has " + strings.Join(all, ", ")
 }
 
-// likeness says how likely two names mean the same: they are equal, or one has the first letters of the other's words, as lr and learning_rate, or both
+// nameSimilarity says how likely two names mean the same: they are equal, or one has the first letters of the other's words, as lr and learning_rate, or both
 // have a word in common, or they differ in a few letters. It is 0 if they are unlike.
-func likeness(a, b string) int {
+func nameSimilarity(a, b string) int {
 	x, y := strings.Split(strings.ToLower(a), "_"), strings.Split(strings.ToLower(b), "_")
 	if a == b || isAcronym(x, y) || isAcronym(y, x) {
 		return 1000
@@ -155,9 +159,9 @@ func initials(words []string) string {
 	return b.String()
 }
 
-// wholeNumbers reports whether the option takes integers only.
-func (o *Option) wholeNumbers() bool {
-	types := word().FindAllString(o.Type, -1)
+// takesIntegers reports whether the option takes integers only.
+func (o *Option) takesIntegers() bool {
+	types := identifier().FindAllString(o.Type, -1)
 	return (slices.Contains(types, "int") || slices.Contains(types, "integer")) && !slices.Contains(types, "float")
 }
 
@@ -175,23 +179,23 @@ func (p *Program) Refuses(name string, v any) string {
 		}
 		return ""
 	}
-	text := p.print(o.typed(v))
+	text := p.formatValue(o.coerceValue(v))
 	_, err := strconv.ParseFloat(text, 64)
 	number, isFloat := v.(float64)
 	hasFraction := isFloat && number != math.Trunc(number)
-	choices := texts(o.Choices)
+	choices := stringLiterals(o.Choices)
 	switch {
 	case (o.Type == "int" || o.Type == "integer") && (err != nil || hasFraction):
 		return "integers"
 	case o.Type == "float" && err != nil && !slices.Contains([]string{"inf", "-inf", "nan"}, text):
 		return "numbers"
-	case len(choices) > 0 && onlyTexts(o.Choices) && !slices.Contains(choices, text):
+	case len(choices) > 0 && hasOnlyStrings(o.Choices) && !slices.Contains(choices, text):
 		return strings.Join(choices, ", ")
 	}
 	return ""
 }
 
-// onlyTexts reports whether a list in the source has nothing but texts, so that they are all of its values.
-func onlyTexts(list string) bool {
+// hasOnlyStrings reports whether a list in the source has nothing but texts, so that they are all of its values.
+func hasOnlyStrings(list string) bool {
 	return strings.Trim(quotedText().ReplaceAllString(list, ""), "[](){}, \t\r\n") == ""
 }

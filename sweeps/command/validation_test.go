@@ -77,7 +77,7 @@ func TestValuesThatAProgramRefuses(t *testing.T) {
 }
 
 // The words of a program's options are typed in whatever form the command passes them.
-func TestWholeNumbersInEachForm(t *testing.T) {
+func TestIntegersInEachForm(t *testing.T) {
 	values := Values{Program: ReadProgram([]Source{{"t.py", []byte(declared)}})}
 	for _, c := range []struct{ item, want string }{{"${args}", "--batch-size=984"}, {"${args_no_equals}", "--batch_size 984"}, {"-b${batch_size}", "-b984"}} {
 		line, err := Line(&sweeps.Task{Command: []string{"x", c.item}}, sweeps.Params{"batch_size": 984.0}, values)

@@ -40,12 +40,12 @@ func generateYAML(r *rand.Rand, out *strings.Builder, group string, depth int) (
 // valuesOf returns the tag, anchor and value of each node by its path.
 func valuesOf(t *testing.T, text []byte) map[string]string {
 	t.Helper()
-	file, err := readSettings("a.yaml", text)
+	file, err := parseConfig("a.yaml", text)
 	if err != nil {
 		t.Fatalf("%v in\n%s", err, text)
 	}
 	values := map[string]string{}
-	for key, p := range file.places {
+	for key, p := range file.locations {
 		values[key] = p.node.ShortTag() + " &" + p.node.Anchor
 		if p.node.Kind == yaml.ScalarNode && p.node.ShortTag() != "!!null" {
 			values[key] += " " + p.node.Value
