@@ -79,7 +79,7 @@ func runTool(ctx context.Context, env []string, stdin []byte, args ...string) ([
 	return runToolWithEnv(ctx, append(os.Environ(), env...), stdin, args...)
 }
 
-// runToolWithEnv is call with a whole environment.
+// runToolWithEnv is runTool with a whole environment.
 func runToolWithEnv(ctx context.Context, env []string, stdin []byte, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Stdin = bytes.NewReader(stdin)

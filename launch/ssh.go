@@ -168,7 +168,7 @@ func programLine(remote string, args []string) string {
 }
 
 // Tunnel forwards a socket on the host to an address of this machine. Only the user can open the socket. Tunnel calls
-// up once the socket works, and returns when the connection has ended.
+// onReady once the socket works, and returns when the connection has ended.
 //
 // The user's settings may forward ports, too, and another session may have these already. That must not end the connection. So ssh does not
 // decide whether it has what it needs (ExitOnForwardFailure), but the command on the other side, which looks for the socket.

@@ -29,7 +29,7 @@ type Choice struct {
 	sources    map[string]*Source
 	steps      protocol.Steps
 	units      map[string]string // in which metrics are recorded, if another trial has decided
-	latePoints []latePoint       // among those that Take has returned last
+	latePoints []latePoint       // among those that SelectPoints has returned last
 	// onPoint, which may be nil, is called with each point and its value.
 	onPoint func(protocol.Point, *Value)
 }
@@ -191,6 +191,7 @@ var formKinds = map[uint8]Kind{
 
 // Restore notes how a metric was printed, as saved by versions that had forms but no kinds. So the
 // series continues with whatever is printed next, and never restarts.
+// Compatibility: needed for releases up to 91d8aa0.
 func (c *Choice) Restore(metric string, form uint8) {
 	const continued = 1 << 7
 	kind, known := formKinds[form&^continued]
@@ -201,7 +202,7 @@ func (c *Choice) Restore(metric string, form uint8) {
 }
 
 // Count notes a point that an earlier attempt printed. The points of this attempt continue that
-// series, whatever their kind. Count reports whether the series begins anew, because so far only a
+// series, whatever their kind. It reports whether the series begins anew, because so far only a
 // logger had the metric.
 func (c *Choice) Count(earlier protocol.Point) (anew bool) {
 	s := c.source(earlier.Metric)

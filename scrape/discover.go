@@ -232,7 +232,7 @@ func endsInsideCall(text string) bool {
 var (
 	// nameValuePairs matches names and numbers by turns, as print("epoch", epoch, "loss", loss) prints them. Brackets are hidden.
 	nameValuePairs = regexp.MustCompile(`^\s*(?:[\d.:_]+\s+)*(?:[A-Za-z][\w./@%-]*(?: [A-Za-z][\w./@%-]*){0,3}\s+(?:[-+]?[\d.]+(?:e[-+]?\d+)?(?:/\d+)?%?|nan|inf|\w*_+)(?:\s+|$))+$`)
-	// brackets match what may stand in them beside a number, and between what the parts of a line stand.
+	// brackets match what may stand in them beside a number, and partSeparator what separates the parts of a line.
 	brackets      = regexp.MustCompile(`\([^()]*\)|\[[^\[\]]*\]`)
 	partSeparator = regexp.MustCompile(`[,;:|>]| - `)
 )

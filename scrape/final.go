@@ -10,7 +10,7 @@ import (
 )
 
 // A curve ends with its training. Many scripts then evaluate once more, often on the test set and with the function that printed the curve.
-// So a value that may come from after the training waits. If the curve continues, the value is recorded late. Otherwise it is a final
+// So a value that may come from after the training is deferred. If the curve continues, the value is recorded late. Otherwise it is a final
 // value, which has another name, and so neither ranks nor prunes a trial. Only the end of a curve can be set aside in this way.
 
 // finalPrefix begins the name of a final value that nothing announces as a test score.
@@ -23,7 +23,7 @@ const maxDeferred = 3
 type cadence struct {
 	Stage stage `json:"stage,omitzero"` // of the last value
 	Step  Step  `json:"step,omitzero"`  // of the last value
-	// Current counts the values since the training last advanced, and Most is the largest such count before that.
+	// Current counts the values since the training last advanced, and MaxPerStep is the largest such count before that.
 	Current int `json:"current,omitempty"`
 	Most    int `json:"most,omitempty"`
 	// Overflowed says that too many values have waited, so that none waits until the training advances.
@@ -55,7 +55,7 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 		return c.recordValue(points, s, v)
 	}
 
-	// Recording a value may reset the source, so the pace is updated in a copy.
+	// Recording a value may reset the source, so the cadence is updated in a copy.
 	var p cadence
 	if continues {
 		p = s.Pace
@@ -165,7 +165,7 @@ func (p *cadence) countValue(v *Value, last float64) (isExtra bool) {
 	return !p.Overflowed && (p.Most > 0 || now.Epoch > 0) && p.Current > max(p.Most, 1)
 }
 
-// forResume returns the pace for an attempt that resumes. A longer run does not have the final values at that place. Only in an
+// forResume returns the cadence for an attempt that resumes. A longer run does not have the final values at that place. Only in an
 // interrupted first epoch, an unlabeled value is more likely its second evaluation.
 func (p cadence) forResume(finished bool) cadence {
 	p.Stage.Test, p.Resumed = 0, true
@@ -175,8 +175,9 @@ func (p cadence) forResume(finished bool) cadence {
 	return p
 }
 
-// inferCadence completes a source that a released worker has remembered, which knew no pace. It can tell only a curve with one value for each
+// inferCadence completes a source that a released worker has remembered, which knew no cadence. It can tell only a curve with one value for each
 // epoch, and perhaps a final one.
+// Compatibility: needed for releases up to 59b84696.
 func (s *Source) inferCadence() {
 	p := cadence{Stage: stage{Epoch: s.Reached}, Current: 1, Most: 1, Resumed: true}
 	if s.Reached == 0 && s.Stepped {

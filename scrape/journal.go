@@ -15,24 +15,24 @@ import (
 	"sort"
 )
 
-// journal is the list of a stream's findings, numbered from 0. The latest ones are in memory, so most trials never have its file.
+// journal is the list of a stream's line results, numbered from 0. The latest ones are in memory, so most trials never have its file.
 //
-// The file is a sequence of blocks, each a line of JSON with the parser's state, followed by the compressed findings. After a crash, a
+// The file is a sequence of blocks, each a line of JSON with the parser's state, followed by the compressed line results. After a crash, a
 // parser continues behind the last complete block. The file is not synced: a crash of the machine also ends the attempt.
 type journal struct {
 	path             string
 	blocks           []block
 	recent           []lineResult // those after the blocks
 	size             int          // about how many bytes they take
-	count            int          // of all findings
-	first            int          // the number of the first finding since the stream was truncated
+	count            int          // of all line results
+	first            int          // the number of the first line result since the stream was truncated
 	lastBlockResults []lineResult // those of the last block, which readers that keep up need next; nil after a restart
 }
 
 // block describes a part of the file.
 type block struct {
 	Bytes  int64     `json:"bytes"`
-	Count  int       `json:"count"` // of the findings up to its end
+	Count  int       `json:"count"` // of the line results up to its end
 	First  int       `json:"first,omitempty"`
 	Offset int64     `json:"offset"` // in the stream, up to which it was parsed
 	Page   scanState `json:"page"`
@@ -43,7 +43,7 @@ type block struct {
 
 const (
 	blockSize = 1 << 20
-	valueSize = 256 // about how much memory a value or a finding takes without its line
+	valueSize = 256 // about how much memory a value or a line result takes without its line
 )
 
 func (j *journal) add(f lineResult) {
@@ -69,13 +69,13 @@ func (j *journal) blockBefore(index int) block {
 	return j.blocks[index-1]
 }
 
-// seek returns the number of a finding that is not after the first one at an offset.
+// seek returns the number of a line result that is not after the first one at an offset.
 func (j *journal) seek(offset int64) int {
 	i := sort.Search(len(j.blocks), func(i int) bool { return j.blocks[i].First == j.first && j.blocks[i].Offset > offset })
 	return max(j.blockBefore(i).Count, j.first)
 }
 
-// resultsFrom returns the findings from the one with a number to the end of its block.
+// resultsFrom returns the line results from the one with a number to the end of its block.
 func (j *journal) resultsFrom(number int) ([]lineResult, error) {
 	i := sort.Search(len(j.blocks), func(i int) bool { return j.blocks[i].Count > number })
 	skipped := number - j.blockBefore(i).Count
@@ -92,7 +92,7 @@ func (j *journal) resultsFrom(number int) ([]lineResult, error) {
 	return found[skipped:], nil
 }
 
-// flushBlock makes a block of the recent findings, and writes all blocks that are not on disk yet.
+// flushBlock makes a block of the recent line results, and writes all blocks that are not on disk yet.
 func (j *journal) flushBlock(offset int64, state scanState) error {
 	content, err := encodeFindings(j.recent)
 	if err != nil {
@@ -166,8 +166,8 @@ func (j *journal) readBlock(b block) ([]lineResult, error) {
 	return decodeFindings(io.NewSectionReader(f, b.end-b.Bytes, b.Bytes))
 }
 
-// storedFinding and storedValue add the unexported fields, which gob leaves out. A newer worker may adopt the attempt, so their names
-// and the order of the flags must not change.
+// storedFinding and storedValue add the unexported fields, which gob leaves out. A newer worker may adopt the attempt, so the exported
+// field names of all stored types, and the order of the flags, must not change.
 type storedFinding struct {
 	Finding lineResult
 	Values  []storedValue

@@ -89,6 +89,7 @@ func (c *Choice) pointsBesideLogger(s *Source, v *Value) []protocol.Point {
 	if s.Hidden != nil {
 		printed = *s.Hidden
 	} else {
+		// Compatibility: needed for releases up to 6eb4e9f4.
 		delete(c.steps, v.Metric) // earlier versions counted the logger's steps
 	}
 	points := c.appendPoints(nil, &printed, v)

@@ -17,7 +17,7 @@ type savedSource struct {
 	Rules uint32 `json:"rules"` // see rulesFingerprint
 }
 
-// streamConventions are the parts of a page that outlast a process.
+// streamConventions are the parts of a scanState that outlast a process.
 type streamConventions struct {
 	Fractions bool        `json:"fractions,omitempty"`
 	Epochless bool        `json:"epochless,omitempty"`

@@ -131,7 +131,7 @@ func (p *scanState) withoutOutranked(values []Value) []Value {
 	})
 }
 
-// resultsFrom returns some findings, from the one with a number on. If there are none yet, it returns the offset up to which the file is parsed.
+// resultsFrom returns some line results, from the one with a number on. If there are none yet, it returns the offset up to which the file is parsed.
 func (p *Parser) resultsFrom(number int) (found []lineResult, parsed int64, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -144,7 +144,7 @@ func (p *Parser) resultsFrom(number int) (found []lineResult, parsed int64, err 
 	return found, p.lines.Offset(), err
 }
 
-// seek returns the number of a finding that is not after the first one at an offset.
+// seek returns the number of a line result that is not after the first one at an offset.
 func (p *Parser) seek(offset int64) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -31,6 +31,7 @@ type Rule struct {
 	Unit string
 	// Legacy selects the reading of releases up to 59b84696, which their sweeps keep: a final value continues its curve, and an exponent
 	// hides the next value. It holds for all rules if one has it.
+	// Compatibility: needed for releases up to 59b84696.
 	Legacy bool
 }
 

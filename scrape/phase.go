@@ -160,7 +160,7 @@ var quantifiers = setOf("number count amount sum")
 // initialWords are words for a value before the training.
 var initialWords = setOf("init initial")
 
-// bestLabel labels the best of several values, such as those so far, and optimal the result of a solver.
+// bestLabel labels the best of several values, such as those so far, and optimalLabel the result of a solver.
 const bestLabel, optimalLabel = "best", "optimal"
 
 // kindFromPrecedingWord returns the kind of a value in view of the word before the metric's name, and that word if

@@ -15,14 +15,14 @@ type Reader struct {
 	choice *Choice
 
 	lookahead  []lineResult // fetched, but not read yet
-	number     int          // of the finding after those
+	number     int          // of the line result after those
 	from       int64        // findings before this offset are skipped
 	last       lineResult   // that was read
 	offset     int64        // behind the last line whose values were returned
 	heldBack   heldValues
 	nextValues []Value // of the line behind a bar, after the values of the bar were returned
 
-	limit   int64 // see Until and StopAfter
+	limit   int64 // see TruncateAt and StopAfter
 	final   bool  // no line follows the end of the file, or the limit
 	stopped bool
 }
@@ -66,7 +66,7 @@ func (r *Reader) Next() ([]protocol.Point, error) {
 	return nil, io.EOF
 }
 
-// peek returns the next finding. If there is none yet, it returns the offset up to which the file is parsed.
+// peek returns the next line result. If there is none yet, it returns the offset up to which the file is parsed.
 func (r *Reader) peek() (f *lineResult, parsed int64, err error) {
 	for ; ; r.lookahead = r.lookahead[1:] {
 		if len(r.lookahead) == 0 {
@@ -87,7 +87,7 @@ func (r *Reader) peek() (f *lineResult, parsed int64, err error) {
 	}
 }
 
-// flushAtEnd is Next at the limit or at the present end of the file. next is the finding after the limit; nil for none.
+// flushAtEnd is Next at the limit or at the present end of the file. next is the line result after the limit; nil for none.
 func (r *Reader) flushAtEnd(next *lineResult, parsed int64) ([]protocol.Point, error) {
 	var values []Value
 	switch isLimited := r.limit < math.MaxInt64; {
@@ -124,7 +124,7 @@ func (r *Reader) Finish() {
 // Until treats an offset as the end of the file. A line that crosses it counts if its first value begins before it.
 func (r *Reader) Until(offset int64) { r.limit, r.final = offset, true }
 
-// Repeat is Until for the position of an earlier reader, which may have been in another process.
+// Repeat is TruncateAt for the position of an earlier reader, which may have been in another process.
 func (r *Reader) Repeat(to Position) error {
 	r.Until(to.Offset)
 	return r.parser.catchUpTo(to.Offset)

@@ -15,7 +15,7 @@ import (
 // Val Acc for val_acc. The words before and after the name, and the title above the line, say of which [Kind] the value is.
 //
 // A number is read whole or not at all. 1,234 is ambiguous until other numbers of the program have shown its decimal
-// separator. Until then the metric gets no value, and the line is kept as a doubt, in the reader's position.
+// separator. Until then the metric gets no value, and the line is kept in the reader's position.
 //
 // The step of a line's metrics is, in this order:
 //
@@ -43,7 +43,7 @@ type Scanner struct {
 	meanMetrics      []string       // those of which the mean counts
 	discovery        *Scanner       // finds the metrics that have no rule; nil if nobody wants them
 	isDiscovery      bool           // it is such a scanner
-	maxNames         int            // how many names rest may get
+	maxNames         int            // how many names discovery may get
 	skipsDiscovery   bool           // the line is like earlier ones, so it has no new names
 	hasWholeOutput   bool           // the whole output is there, so that later numbers can make earlier ones clear
 	ambiguousMatches []patternValue // numbers that wait for that
@@ -93,7 +93,7 @@ type scanState struct {
 	// Doubt is the first line with an ambiguous number.
 	Doubt string `json:"doubt,omitempty"`
 	// Above is the last line that may have the headings of a table, if metrics are found without a rule of their own. Names are
-	// these metrics, and Rest is the page as their scanner sees it.
+	// these metrics, and Discovery is the state as their scanner sees it.
 	Above string     `json:"above,omitempty"`
 	Names []string   `json:"names,omitempty"`
 	Rest  *scanState `json:"rest,omitempty"`
@@ -321,7 +321,7 @@ func (s *Scanner) addByPattern(p *pattern, line string, step Step) {
 	}
 }
 
-// patternValue is a match whose number was ambiguous when it was printed.
+// patternValue is a pattern's match with its line and step, so that an ambiguous number can be read again later.
 type patternValue struct {
 	match
 	line string

@@ -150,14 +150,14 @@ func stepLabelAt(line string, start int) int {
 }
 
 // stepAfter returns the step behind a label, and how it is given. For a number that is not a
-// step, ok is false and how is not nothing.
+// step, ok is false and how is not noStep.
 func stepAfter(rest string) (n int64, how stepSyntax, ok bool) {
 	v, how := numberAfter(rest)
 	n, ok = protocol.Integral(v)
 	return n, how, ok && how > noStep
 }
 
-// numberAfter returns the number behind a label, and how it is given; nothing if there is none.
+// numberAfter returns the number behind a label, and how it is given; noStep if there is none.
 func numberAfter(rest string) (v float64, how stepSyntax) {
 	how = stepMentioned
 	rest = strings.TrimLeft(rest, " \t'\"")

@@ -193,8 +193,8 @@ func (f *Folder) Keeps(earlier *Folder) bool {
 	return true
 }
 
-// Describe reads the directory and returns its manifest. known is a file that keeps the digests: the pieces whose files have not
-// changed since the last call are not read again. moved is called with the bytes that were read, or need not be.
+// Describe reads the directory and returns its manifest. cacheFile is a file that keeps the digests: the pieces whose files have not
+// changed since the last call are not read again. onProgress is called with the bytes that were read, or need not be.
 func (f *Folder) Describe(ctx context.Context, cacheFile string, onProgress func(bytes int64)) (*Manifest, error) {
 	m := &Manifest{Entries: f.Entries, Pieces: cutPieces(f.Entries, meanPiece)}
 	if f.Parts != nil {
@@ -242,7 +242,7 @@ func (f *Folder) Describe(ctx context.Context, cacheFile string, onProgress func
 // KnownFiles matches the names that [Known] gives.
 const KnownFiles = "known-*.json"
 
-// Known returns the name of the file, in the directory dir, that keeps the digests of the directory root for Describe.
+// Known returns the name of the file, in the directory dir, that keeps the digests of the directory root for BuildManifest.
 func Known(dir, root string) string {
 	return filepath.Join(dir, strings.Replace(KnownFiles, "*", Digest([]byte(root))[:16], 1))
 }

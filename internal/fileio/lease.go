@@ -55,7 +55,7 @@ type HeldError struct {
 	MaybeDead bool
 }
 
-// StaleAfter returns how long Held may still report a holder that has died.
+// StaleAfter returns how long CheckNotHeld may still report a holder that has died.
 func StaleAfter() time.Duration { return staleBeats * heartbeat }
 
 func (e *HeldError) Error() string {
@@ -169,7 +169,7 @@ func readLease(path string) (h Holder, renewed time.Time, err error) {
 	return h, info.ModTime(), nil
 }
 
-// LeaseTimeout returns how long Take waits for a heartbeat before it takes over a lease.
+// LeaseTimeout returns how long AcquireLease waits for a heartbeat before it takes over a lease.
 func LeaseTimeout() time.Duration { return timeoutBeats * heartbeat }
 
 // Held returns a HeldError if another process appears to hold the lease. It compares the clocks of different machines, so only
@@ -213,7 +213,7 @@ func LiveHolder(dir string) (h Holder, isAlive bool) {
 	return h, false
 }
 
-// Take acquires the lease of a directory until Release. If the previous holder may still be alive, Take calls onWait, unless it
+// Take acquires the lease of a directory until Release. If the previous holder may still be alive, it calls onWait, unless it
 // is nil, and then waits up to LeaseTimeout for a heartbeat.
 func Take(dir string, onWait func(Holder)) (*DirLease, error) {
 	last := 0

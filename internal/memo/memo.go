@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// Cache remembers values that can be found or made again. When it is full, it begins anew. The zero Memo is ready for use, by several
+// Cache remembers values that can be found or made again. When it is full, it begins anew. The zero Cache is ready for use, by several
 // goroutines.
 type Cache[K comparable, V any] struct {
 	Most int // how many values it has at most; 0 is 256

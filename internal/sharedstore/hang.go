@@ -60,7 +60,7 @@ func callWithTimeout[T any](dir string, limit time.Duration, step func() (T, err
 	return none, ErrHung
 }
 
-// runWithTimeout is await for a step without a result.
+// runWithTimeout is callWithTimeout for a step without a result.
 func runWithTimeout(dir string, limit time.Duration, step func() error) error {
 	_, err := callWithTimeout(dir, limit, func() (struct{}, error) { return struct{}{}, step() })
 	return err

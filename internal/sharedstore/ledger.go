@@ -35,7 +35,7 @@ func (l Ledger) WasDeleted(f File) bool {
 	return found
 }
 
-// find returns the range of Deleted that has a number, or where it would be inserted.
+// find returns the element of DeletedRanges that has a number, or where it would be inserted.
 func (l Ledger) find(serial uint64) (int, bool) {
 	i, _ := slices.BinarySearchFunc(l.Deleted, serial, func(r [2]uint64, n uint64) int { return cmp.Compare(r[1], n) })
 	return i, i < len(l.Deleted) && l.Deleted[i][0] <= serial

@@ -45,7 +45,7 @@ type Report struct {
 	Unmarked bool   // Dir exists, but has no store
 	Problem  string // why the worker cannot write there; empty if it can
 	Listed   Namespace
-	Files    []File // of Listed
+	Files    []File // of ListedNamespace
 }
 
 // Orders is the coordinator's response to a [Report].

@@ -18,7 +18,7 @@ import (
 type Record struct {
 	Kind  Kind
 	Items []Item
-	// Name and Started are the run's, in a record of the kind Run; Name is also a metric's.
+	// Name and StartTime are the run's, in a record of the kind Run; Name is also a metric's.
 	Name    string
 	Started time.Time
 	Code    int // the run's exit code, in a record of the kind Exit

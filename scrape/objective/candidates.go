@@ -26,7 +26,7 @@ const (
 
 var summaryWords = []string{"best", "final", "finally", "optimal", "optimum", "result", "mean", "average", "avg", "total", "overall", "all", "whole"}
 
-// A candidate is a candidate, with its best value in each trial.
+// A candidate is a reading, with its best value in each trial.
 type candidate struct {
 	readingKey
 	last        bool // the last value counts, not the best one
@@ -224,7 +224,7 @@ func rankOutcomes(all []*candidate, asked scrape.Kind) (out []*outcome) {
 		}
 		o := out[i]
 		o.chance += r.chance
-		if r.chance > o.best.chance && (r.words != anyWords || o.best.words == anyWords) { // people are shown a reading that has one place
+		if r.chance > o.best.chance && (r.words != anyWords || o.best.words == anyWords) { // users are shown a reading that has one place
 			o.best = r
 		}
 	}
@@ -300,7 +300,7 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 	recordedWinner := winnerIndices(recorded, goal)
 	var all []*candidate
 	asked := scrape.Kind(0) // of data
-	// look finds the readings of a name. What is equal in all trials says nothing, unless it is recorded.
+	// search finds the readings of a name. What is equal in all trials says nothing, unless it is recorded.
 	search := func(name string, nameless bool) (printed bool) {
 		scans := scanTrials(name, trials, nameless)
 		if isCurve && curve.Values > 1 {

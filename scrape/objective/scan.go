@@ -14,16 +14,16 @@ type readingKey struct {
 	words   string // around the name, without numbers: they tell readings with one name apart
 	data    scrape.Kind
 	name    nameMatch
-	slot    int8   // the how manieth number behind the name, or the column; 4 for the number before the name
+	slot    int8   // the position of the number behind the name, or the column; 4 for the number before the name
 	foreign bool   // the number has a name of its own
 	bar     bool   // on a progress bar that is not full
 	part    string // the fold, episode or other repetition that has the value; empty if it has none
 }
 
-// splitRanks says how much data is worth, from the best to the worst. Most values do not say of which data they are.
+// splitRanks orders the data splits from the best to the worst. Most values do not say of which data they are.
 var splitRanks = map[scrape.Kind]float64{scrape.Validation: 0, scrape.Test: 1, 0: 2, scrape.Training: 3}
 
-// splitIn returns of which data the last of some words says that a value is; 0 if none does.
+// splitIn returns the data split that the tokens name last; 0 if they name none.
 func splitIn(ts []token) scrape.Kind {
 	for _, t := range slices.Backward(ts) {
 		if data := scrape.Phase(t.text); data != 0 {
@@ -125,7 +125,7 @@ type table struct {
 	rowCount    int // how many lines ago it began
 }
 
-// unitName matches names that are units.
+// rateDenominators are the words after the slash that make a name a unit, as in ops/sec.
 var rateDenominators = []string{"s", "sec", "second", "seconds", "op", "step", "it", "query", "token", "byte"}
 
 func newScanner(name string) *scanner {

@@ -11,7 +11,7 @@ import (
 	"swath/sweeps"
 )
 
-// Builder makes a batch of trials. Row begins a trial, in order of index, and the next calls describe that trial. The
+// Builder makes a batch of trials. BeginRow begins a trial, in order of index, and the next calls describe that trial. The
 // zero Builder is ready for use. After Batch it is ready for the next batch.
 type Builder struct {
 	indices []int64

@@ -215,7 +215,7 @@ func (c *Column) Float(i int) (v float64, ok bool) {
 	return math.Float64frombits(bits), bits != noNumber
 }
 
-// Text reads a text of a column that is neither Coded nor Numeric.
+// Text reads a text of a column that has no dictionary and is not Numeric.
 func (c *Column) Text(i int) string {
 	if c.ends == nil {
 		return c.text[i*int(c.width) : (i+1)*int(c.width)]

@@ -24,12 +24,12 @@ type columnBuilder struct {
 	ends        []uint32
 
 	// numericKind is Int or Float once nearly every trial has a different number. Then numbers has the values, and tokens
-	// only the first one. mixed says that not all values are numbers of one kind, so that no further attempt is made.
+	// only the first one. hasMixedKinds says that not all values are numbers of one kind, so that no further attempt is made.
 	numericKind   Kinds
 	hasMixedKinds bool
 }
 
-// When a parameter has this many distinct values, add decides whether it is wide. At fewTokens it is wide only if
+// When a parameter has this many distinct values, add decides whether to store numbers. At fewTokens it does so only if
 // hardly any value came twice.
 const (
 	fewTokens  = 256
@@ -54,7 +54,7 @@ func (e *columnBuilder) add(rows int, token []byte) {
 }
 
 // addFast adds the value at the beginning of p if it is a usual one: a short value that was seen before, or a float
-// in a wide column. It returns the value's length, or 0 if it added nothing.
+// in a numeric column. It returns the value's length, or 0 if it added nothing.
 func (e *columnBuilder) addFast(rows int, p []byte) int {
 	if e.numericKind == Float {
 		f, n := parseDecimal(p)

@@ -20,10 +20,10 @@ import (
 	"swath/sweeps"
 )
 
-// This file reads and writes files of settings by the rules of their formats. A changed value replaces only its own text, and in YAML its own
+// This file reads and writes config files by the rules of their formats. A changed value replaces only its own text, and in YAML its own
 // node: comments and all other values stay.
 
-// configDocument is a file of settings that was read.
+// configDocument is a config file that was read.
 type configDocument struct {
 	locations   map[string]valueLocation        // by the paths of their keys, as in optimizer.lr
 	yaml        []*yaml.Node                    // the documents of a YAML file
@@ -47,7 +47,7 @@ var configReaders = map[string]func(*configDocument) error{
 // SettingsFormat reports whether a file by this name may have settings that a sweep can change.
 func SettingsFormat(file string) bool { return configReaders[strings.ToLower(path.Ext(file))] != nil }
 
-// parseConfig reads a file of settings. The error names the line that is wrong.
+// parseConfig reads a config file. The error names the line that is wrong.
 func parseConfig(file string, text []byte) (*configDocument, error) {
 	s := &configDocument{locations: map[string]valueLocation{}, text: text}
 	if bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff")) {

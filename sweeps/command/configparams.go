@@ -15,7 +15,7 @@ import (
 	"swath/sweeps"
 )
 
-// This file sets parameters in a program's own file of settings. Many programs have few options besides the name of such
+// This file sets parameters in a program's own config file. Many programs have few options besides the name of such
 // a file, as in train.py --config configs/small.yaml.
 
 // parserCreation matches a source that makes its parser itself, rather than adding options to that of a library.
@@ -24,7 +24,7 @@ var parserCreation = lazyregexp.New(`\b(?:Hf)?ArgumentParser\(|\bTrlParser\(|@(?
 // dynamicOptions matches parsers that have other options than the source names.
 var dynamicOptions = lazyregexp.New(`\badd_arguments\(|_argparse_args\(|\bparents *= *\[|add_argument\(\s*(?:f["']|["']--?(?:["']|[\w-]*["']\s*\+))`)
 
-// SettingsFile is a file of settings that a program reads.
+// SettingsFile is a config file that a program reads.
 type SettingsFile struct {
 	Option string // the parameter that names the file
 	Path   string
@@ -96,7 +96,7 @@ func (p *Program) TakesAnyKey() bool {
 	return p.overrideOption != nil || slices.Contains([]argumentStyle{styleDottedKey, styleDottedFlag, styleHydra, styleKeyValue, stylePair}, p.style)
 }
 
-// defaultConfigFile returns the file of settings that a program reads if nobody names another one; empty if the source shows none.
+// defaultConfigFile returns the config file that a program reads if nobody names another one; empty if the source shows none.
 func (p *Program) defaultConfigFile() string {
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
 		if file := strings.Trim(p.options[name].Default, `"'`); p.rejectsUnknown && p.overrideOption == nil && SettingsFormat(file) {
@@ -106,7 +106,7 @@ func (p *Program) defaultConfigFile() string {
 	return ""
 }
 
-// configDeclarations returns the numbers, texts and truth values in a file of settings, by the shortest names that are unique.
+// configDeclarations returns the numbers, texts and truth values in a config file, by the shortest names that are unique.
 func configDeclarations(file string, text []byte) (all []Declared) {
 	read, err := parseConfig(file, text)
 	if err != nil {
@@ -145,10 +145,10 @@ func configDeclarations(file string, text []byte) (all []Declared) {
 	return all
 }
 
-// settingsMacro matches ${settings:FILE}, which stands for a copy of a program's file of settings with the trial's parameters.
+// settingsMacro matches ${settings:FILE}, which stands for a copy of a program's config file with the trial's parameters.
 var settingsMacro = regexp.MustCompile(`\$\{settings:([^{}]+)\}`)
 
-// CopiedSettings returns the file of settings that a command names by ${settings:FILE}. Its path is empty if there is none.
+// CopiedSettings returns the config file that a command names by ${settings:FILE}. Its path is empty if there is none.
 func CopiedSettings(items []string, params sweeps.Params) SettingsFile {
 	for _, item := range items {
 		if m := settingsMacro.FindStringSubmatch(item); m != nil {

@@ -4,7 +4,7 @@
 //
 //   - The command of a [sweeps.Task] is a list of items, as in the sweep file.
 //   - A macro stands for something that only the trial or its machine knows: ${program}, or ${args} for the
-//     parameters. [Macro] finds the macro that an item consists of.
+//     parameters. [MacroName] finds the macro that an item consists of.
 //   - [Names] are macros that may be a part of a word: runs/${sweep}-${index}.
 //   - An [Option] is a way in which the program takes a parameter. [ReadProgram] finds the options in the program's source, whichever
 //     library declares them.

@@ -115,7 +115,7 @@ func (p *Program) detectLibraries(s *source, files []*source) (reads bool) {
 	return reads
 }
 
-// optionBuilder is the making of options for a program.
+// optionBuilder adds options to a program by the rules of a library.
 type optionBuilder struct {
 	*Program
 	*optionRules

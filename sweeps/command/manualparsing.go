@@ -9,7 +9,7 @@ import (
 	"swath/internal/lazyregexp"
 )
 
-// This file reads the arguments that a program takes apart itself.
+// This file reads the arguments that a program parses without a library.
 
 var (
 	getopts         = lazyregexp.New(`\bgetopts\s+["']?:?([A-Za-z:]+)`)
@@ -19,7 +19,7 @@ var (
 	positionalAssignment = lazyregexp.New(`(?m)^\s*([A-Za-z_]\w*)\s*(?:=|<-)[^\n=]*?(?:\bsys\.argv\[(\d)\]|\$\{?(\d)\b|(?:\bargs|\bargv|commandArgs\([^()]*\))\[\[?(\d)\])`)
 	// forwardedArgument matches an argument of a shell's script that becomes an option of another program: --lr $1 or lr=$1.
 	forwardedArgument = lazyregexp.New(`(?:--?([A-Za-z][\w.-]*)[= \t]+|\b([A-Za-z][\w.]*)=)["']?\$\{?(\d)\b`)
-	// shellPositional matches an argument of a shell's script, and function what has arguments of its own.
+	// shellPositional matches an argument of a shell's script, and shellArgumentScope code that changes what $1 means.
 	shellPositional    = lazyregexp.New(`\$\{?[1-9]`)
 	awkProgram         = lazyregexp.New(`'[^'\n]*\{[^'\n]*'`) // of awk, as in '{print $1}'
 	shellArgumentScope = lazyregexp.New(`\(\)\s*\{|\bfunction\b|\bshift\b|\$[@*]|\$\{[@*]`)

@@ -31,7 +31,7 @@ func Resumes(task *sweeps.Task, p sweeps.Params) bool {
 	return anyTaskString(task, p, hasResumeMacro)
 }
 
-// anyTaskString reports whether a word of a task's command, a variable or a parameter's value satisfies is.
+// anyTaskString reports whether a word of a task's command, a variable or a parameter's value matches.
 func anyTaskString(task *sweeps.Task, p sweeps.Params, matches func(string) bool) bool {
 	return slices.ContainsFunc(task.Command, matches) || slices.ContainsFunc(slices.Collect(maps.Values(task.Env)), matches) || anyString(map[string]any(p), matches)
 }
@@ -40,7 +40,7 @@ func hasResumeMacro(text string) bool {
 	return strings.Contains(text, "resume") && resumeMacro().MatchString(text)
 }
 
-// anyString reports whether a value is, or contains, a string that satisfies is.
+// anyString reports whether a value is, or contains, a string that matches.
 func anyString(v any, matches func(string) bool) bool {
 	switch v := v.(type) {
 	case string:

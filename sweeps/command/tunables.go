@@ -38,7 +38,7 @@ func (p *Program) Declared() (all []Declared) {
 }
 
 // Offers returns what a first sweep could vary: the declared options, and if none of them is promising, the keys of a config file, or
-// the program's variables and constants. The program does not read its constants from outside: Unread and Add say what to change.
+// the program's variables and constants. The program does not read its constants from outside: UnreadParams and HintToAddOptions say what to change.
 // named are the config files that the source names, and config is the one whose keys are offered.
 func (p *Program) Offers(named []string, read func(file string) ([]byte, error)) (all []Declared, config string) {
 	promises := func(d Declared) bool { return d.Promise() >= 0 }
@@ -96,7 +96,6 @@ func (p *Program) Nameless() Nameless {
 	return p.unnamedMetric
 }
 
-// nameWords are the words of the parameter's name.
 func (d Declared) nameWords() []string {
 	name := strings.ReplaceAll(strings.ToLower(d.Parameter), "learning_rate", "lr")
 	return strings.FieldsFunc(name, func(r rune) bool { return r == '_' || r == '.' })
@@ -193,7 +192,7 @@ func formatShortFloat(n float64) string {
 	return pyFloat(n)
 }
 
-// formatOneMinus prints the number that is about so much less than 1.
+// formatOneMinus formats 1 - less, with less rounded to one digit.
 func formatOneMinus(less float64) string {
 	less, _ = strconv.ParseFloat(strconv.FormatFloat(less, 'g', 1, 64), 64) // it was printed a moment ago
 	return pyFloat(1 - less)

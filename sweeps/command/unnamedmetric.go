@@ -20,7 +20,7 @@ type Nameless struct {
 // printedExpression is where a program prints the value of an expression.
 type printedExpression struct {
 	expression string
-	prefix     string // what is printed between the hole before it and this one
+	prefix     string // what is printed between the previous value and this one
 	isNumber   bool   // it is formatted as a number
 }
 
@@ -134,7 +134,7 @@ func (s *source) printedExpressions(at int) (all []printedExpression, end string
 	return all, text
 }
 
-// patternForLastValue returns the expression that finds the value of the last hole in a printed line.
+// patternForLastValue returns the expression that finds the last value in a printed line.
 func patternForLastValue(holes []printedExpression, after string, last bool) string {
 	value := `([-+.\w]+)`
 	if target := holes[len(holes)-1]; !target.isNumber && identifier().FindString(target.expression) == target.expression { // PyTorch prints 0.25 as tensor(0.25, device='cuda:0')

@@ -12,7 +12,7 @@ import (
 	"swath/sweeps"
 )
 
-// This file knows programs whose source declares no options. Such a program may read the parameters from its environment, or
+// This file handles programs whose source declares no options. Such a program may read the parameters from its environment, or
 // not at all.
 
 const parameterReaders = `(?i)argv|argparse|parser\b|optparse|getopt|docopt|swath|\b(?:wandb|run)\.config\b|hydra|from_cli|absl|\bflags\b|(?:^|[^-\w])cli\b|click|typer|` +
@@ -203,7 +203,7 @@ func Passes(task *sweeps.Task) bool {
 	return false
 }
 
-// PassesEach is Passes for the macros that make an argument of each parameter. A program reads JSON without declaring its keys.
+// PassesEach is PassesAllParams for the macros that make an argument of each parameter. A program reads JSON without declaring its keys.
 func PassesEach(task *sweeps.Task) bool {
 	return Passes(task) && !slices.ContainsFunc(task.Command, func(item string) bool { return strings.HasPrefix(item, "${args_json") })
 }
