@@ -156,7 +156,9 @@ func lastOf(all []*sweeps.SweepStatus, matches sweepFilter, user string) *sweeps
 // ranIn reports whether a sweep belongs to a directory: its trials run there, or it was started there. The record of a sweep whose
 // trials run beside its file has only the file's path as it was typed.
 func ranIn(sw *sweeps.Sweep, dir string) bool {
+	if sweepfile.SameDirectory(sw.WorkDir, dir) {
+		return true
+	}
 	typed := filepath.Join(dir, sw.File)
-	return sweepfile.SameDirectory(sw.WorkDir, dir) ||
-		!filepath.IsAbs(sw.File) && fileio.IsFile(typed) && sweepfile.SameDirectory(sw.WorkDir, filepath.Dir(typed))
+	return !filepath.IsAbs(sw.File) && fileio.IsFile(typed) && sweepfile.SameDirectory(sw.WorkDir, filepath.Dir(typed))
 }

@@ -172,7 +172,7 @@ func (h helpPage) command(cmd *cobra.Command) {
 
 // visible returns the subcommands that are not hidden. A group that is not empty selects those of that group.
 func visible(cmd *cobra.Command, group string) []*cobra.Command {
-	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.Hidden || group != "" && c.GroupID != group })
+	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.Hidden || (group != "" && c.GroupID != group) })
 }
 
 func namesOf(commands []*cobra.Command) (names []string) {

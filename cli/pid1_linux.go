@@ -35,7 +35,8 @@ func runAsInit() (code int, is bool) {
 	onTerminal := term.IsTerminal(0) // then the child gets the signals of the keyboard, too
 	go func() {
 		for s := range signals {
-			if !onTerminal || s != unix.SIGINT && s != unix.SIGQUIT {
+			isFromKeyboard := onTerminal && (s == unix.SIGINT || s == unix.SIGQUIT)
+			if !isFromKeyboard {
 				_ = child.Signal(s) // it may have ended
 			}
 		}

@@ -73,7 +73,9 @@ func (c *selfChecker) check(ctx context.Context, d gpu.Device) finding {
 	case err != nil:
 		return with("error", unsure("try again when the GPU is idle; "+scope, "%s could not be checked: %s", name, console.OneLine(err)))
 	}
-	r.StepMS, r.StepGFLOP, r.CPUStepMS = speed.StepMS, speed.StepGFLOP, c.onCPU(ctx, speed)
+	r.StepMS = speed.StepMS
+	r.StepGFLOP = speed.StepGFLOP
+	r.CPUStepMS = c.onCPU(ctx, speed)
 	text := fmt.Sprintf("%s computes correctly; a ViT step of %.3g GFLOP takes %.1f ms", name, r.StepGFLOP, r.StepMS)
 	if r.CPUStepMS > 0 {
 		text += fmt.Sprintf(", and %.1f ms on the CPU", r.CPUStepMS)

@@ -283,7 +283,9 @@ func (a *commands) launchSlurm(ctx context.Context, opt queueOptions) error {
 	}
 	opt.ownGPUs, opt.sharedToken = queue.HasGPUs(), queue.Requeues()
 	return a.runLauncher(ctx, "slurm", opt, func(c *cluster) (launch.Queue, error) {
-		queue.Name, queue.Dir, queue.Worker = c.name, c.dir, slices.Concat([]string{program}, c.worker, []string{"--data", a.Config.Data})
+		queue.Name = c.name
+		queue.Dir = c.dir
+		queue.Worker = slices.Concat([]string{program}, c.worker, []string{"--data", a.Config.Data})
 		return queue, nil
 	})
 }

@@ -24,7 +24,8 @@ func (a *commands) warnOfSharedCheckpoints(n int, advice string) {
 func (a *commands) warnOfUnrestoredCheckpoints(ctx context.Context, cl *home.Client, sweep string) {
 	list, err := cl.Checkpoints(ctx, sweep, "")
 	const hint = "hint: backups do not include shared storage; if you have a copy of that directory, put the files back"
-	switch sweep = command.Quoted(sweep); {
+	sweep = command.Quoted(sweep)
+	switch {
 	case err != nil:
 		a.Warn("cannot check whether %s had checkpoints on shared storage, which backups do not include: %v", sweep, err)
 	case slices.ContainsFunc(list, func(k wire.ListedCheckpoint) bool { return k.Missing }):

@@ -80,7 +80,8 @@ func (a *commands) workers(ctx context.Context) error {
 func labelLine(labels map[string]string) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
-		if name != "host" && name != "gpu" || name == "gpu" && !strings.Contains(labels[name], " ") {
+		hasColumn := name == "host" || (name == "gpu" && strings.Contains(labels[name], " "))
+		if !hasColumn {
 			parts = append(parts, name+"="+labels[name])
 		}
 	}

@@ -226,7 +226,8 @@ func (r *settingsReader) text(key string) string {
 // given reports whether a flag, the environment or the config file sets the key.
 func (r *settingsReader) given(key string) bool {
 	f := r.flags.Lookup(key)
-	return f != nil && f.Changed || os.Getenv(EnvName(key)) != "" || r.v.InConfig(key)
+	isOnCommandLine := f != nil && f.Changed
+	return isOnCommandLine || os.Getenv(EnvName(key)) != "" || r.v.InConfig(key)
 }
 
 // list returns the values of a key. A flag may be repeated, a file has a list or a mapping, and the environment has

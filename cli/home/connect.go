@@ -144,10 +144,12 @@ func (r Route) OnHome(ctx context.Context, to Purpose, sweep ...string) (*Client
 	if to == ToWork || to == ToEnd || to == ToRun {
 		r.awaitRestart(ctx)
 	}
+	needsCoordinator := to == ToChange || to == ToRun
+	needsSweep := to == ToEnd || to == ToWork
 	for began := time.Now(); ; {
 		c, err := alone(r.Home, to == ToTidy || to == ToAdd || to == ToEnd, sweep)
 		switch {
-		case err == nil && (to == ToChange || to == ToRun || (to == ToEnd || to == ToWork) && !c.has(ctx, sweep)):
+		case err == nil && needsCoordinator, err == nil && needsSweep && !c.has(ctx, sweep):
 			c.Close()
 			return nil, nil
 		case err == nil:

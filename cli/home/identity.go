@@ -54,14 +54,15 @@ func identity(dir, addr string, role sweeps.Role) (*wire.Identity, string, error
 	}
 	for _, file := range list {
 		text, err := os.ReadFile(file)
-		if errors.Is(err, fs.ErrNotExist) || err != nil && file == ownerFile(dir) && !own {
+		isGuess := file == ownerFile(dir) && !own
+		if errors.Is(err, fs.ErrNotExist) || (err != nil && isGuess) {
 			continue
 		}
 		if err != nil {
 			return nil, "", fmt.Errorf("read this machine's certificate for the coordinator at %s: %w", addr, err)
 		}
 		i, err := wire.ParseIdentity(text)
-		if file == ownerFile(dir) && !own && (err != nil || wire.Whose(addr, []*wire.Identity{i}) < 0) {
+		if isGuess && (err != nil || wire.Whose(addr, []*wire.Identity{i}) < 0) {
 			continue
 		}
 		if err != nil {

@@ -73,7 +73,7 @@ func (r Route) MayRestart() bool { return r.crashed() || r.justStopped() }
 // awaitRestart waits while the home's coordinator may be restarting. A command that took over the home meanwhile would keep the
 // coordinator from starting, or would give up the trials that its workers still run.
 func (r Route) awaitRestart(ctx context.Context) {
-	r.Retry(ctx, func() bool { return r.justStopped() || r.crashed() && !InUse(r.Home) })
+	r.Retry(ctx, func() bool { return r.justStopped() || (r.crashed() && !InUse(r.Home)) })
 }
 
 // silentError marks the errors that mean that no coordinator answered, as opposed to one that refused.

@@ -107,7 +107,7 @@ func (l *Link) Dial(ctx context.Context) (net.Conn, error) {
 		return conn, nil
 	}
 	early := time.Until(l.notBefore)
-	if err := l.Err(); errors.Is(err, launch.ErrRejected) || err != nil && early > 0 {
+	if err := l.Err(); errors.Is(err, launch.ErrRejected) || (err != nil && early > 0) {
 		return nil, err
 	}
 	select { // the last connection may have ended right after its login
@@ -203,7 +203,8 @@ func (r Route) connectSSH(ctx context.Context, to Purpose, sweep []string) (*Cli
 	}
 	if inHome && c.find(ctx, r.Subject) == "" {
 		_, err := c.Workers(ctx) // find does not tell a missing sweep from a lost connection
-		if c.Close(); err != nil {
+		c.Close()
+		if err != nil {
 			return nil, err
 		}
 		r.say("using %s in the home %s on this machine, because it is not at %s", r.Subject, r.Home, c.Addr)

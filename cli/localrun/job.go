@@ -66,7 +66,8 @@ func (a *Runner) RunJob(ctx context.Context, j *Job) error {
 		}
 		err = a.joinJob(ctx, cl, j)
 		cl.Close()
-		if ctx.Err() != nil || !errors.Is(err, sweeps.ErrUnavailable) && !errors.Is(err, progress.ErrStopped) {
+		lostCoordinator := errors.Is(err, sweeps.ErrUnavailable) || errors.Is(err, progress.ErrStopped)
+		if ctx.Err() != nil || !lostCoordinator {
 			return err
 		}
 		if j.target == nil { // the coordinator may be about to end, and has not got the job

@@ -59,7 +59,7 @@ func (a *Runner) SendsFiles(ctx context.Context, cl *home.Client, f *sweepfile.F
 func (a *Runner) sendsObjective(ctx context.Context, cl *home.Client) bool {
 	own, workers := worker.IDsOf(a.Config.Home), connectedWorkers(ctx, cl)
 	allOwn := len(workers) > 0 && !slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return !slices.Contains(own, w.ID) })
-	return cl.OverSSH() || !allOwn && a.usesOtherMachines(ctx, cl)
+	return cl.OverSSH() || (!allOwn && a.usesOtherMachines(ctx, cl))
 }
 
 func connectedWorkers(ctx context.Context, cl *home.Client) []sweeps.WorkerStatus {
@@ -103,7 +103,7 @@ func (a *Runner) Share(ctx context.Context, cl *home.Client, sweep string) error
 func (a *Runner) refresh(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target, st *sweeps.SweepStatus) error {
 	// The version of the code does not cover the files that setup reads, which the user may have corrected.
 	mayHaveFailed := st.Failed > 0 || len(f.Spec.Setup) > 0
-	repairs := st.Finished == 0 && mayHaveFailed || t.change.Has("setup")
+	repairs := (st.Finished == 0 && mayHaveFailed) || t.change.Has("setup")
 	if (f.Unsent(st.Sweep) || repairs) && a.SendsFiles(ctx, cl, f) {
 		return a.files.Resend(ctx, cl, st, f)
 	}

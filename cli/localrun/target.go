@@ -82,7 +82,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 	if err := a.refresh(ctx, cl, f, t, st); err != nil {
 		return err
 	}
-	if st.State == sweeps.SweepPaused || t.ended && failed > 0 {
+	if st.State == sweeps.SweepPaused || (t.ended && failed > 0) {
 		if _, _, err := cl.Rerun(ctx, string(t.ID), sweeps.Rerun{Failed: true}); err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 	taken := map[string]bool{}
 	for _, sw := range all { // the latest first
 		taken[sw.Name] = true
-		if sw.Name != name && (req.Named || !sweepfile.IsNumberedName(sw.Name, name) && !sweepfile.IsNumberedName(sw.Name, sweeps.ASCIIName(name))) || why.done {
+		if !req.matchesName(sw.Name) || why.done {
 			continue
 		}
 		if !f.OwnsSweep(sw.Sweep) {
@@ -140,7 +140,7 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 			}
 			return t, reason{}, err
 		}
-		if because.done || why.ways == "" && !why.sameFile {
+		if because.done || (why.ways == "" && !why.sameFile) {
 			why = because
 		}
 	}
@@ -152,6 +152,14 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 		t.Name = fmt.Sprintf("%s-%d", name, n)
 	}
 	return t, why, nil
+}
+
+// matchesName reports whether a sweep has the requested name. Unless that was given with --name, it may have a numeric suffix.
+func (req Request) matchesName(name string) bool {
+	if req.Named {
+		return name == req.Name
+	}
+	return sweepfile.IsNumberedName(name, req.Name) || sweepfile.IsNumberedName(name, sweeps.ASCIIName(req.Name))
 }
 
 // reason explains why a run does not resume a sweep; ways has the alternatives, as hint lines. It is done if no earlier sweep can be a

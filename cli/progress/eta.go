@@ -114,7 +114,7 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 		remaining = append(remaining, max(0, e.left))
 	}
 	// The trials of a chain differ in length, so only the progress of a running one tells what is left.
-	if sum == 0 || f.Spec.Continue != "" && len(remaining) == 0 {
+	if sum == 0 || (f.Spec.Continue != "" && len(remaining) == 0) {
 		return ETA{}, false
 	}
 	trial := sum / known

@@ -50,7 +50,8 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 	}
 	last, err := a.showProgress(waiting, cl, id, f, view, opt)
 	done := func() bool { return last != nil && (last.State.Terminal() || opt.leaves(last)) }
-	for opt.Waits && waiting.Err() == nil && (errors.Is(err, sweeps.ErrUnavailable) || err == nil && !done()) {
+	isDisconnected := func() bool { return errors.Is(err, sweeps.ErrUnavailable) || (err == nil && !done()) }
+	for opt.Waits && waiting.Err() == nil && isDisconnected() {
 		again, lost := a.Reconnect(waiting, cl, id, cmp.Or(err, ErrStopped))
 		if lost != nil {
 			err = lost
@@ -61,7 +62,8 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 		last, err = a.showProgress(waiting, cl, id, f, view, opt)
 	}
 	view.close()
-	late := waiting.Err() != nil || !opt.Deadline.IsZero() && errors.Is(err, context.DeadlineExceeded) // the coordinator may notice first
+	callTimedOut := !opt.Deadline.IsZero() && errors.Is(err, context.DeadlineExceeded)
+	late := waiting.Err() != nil || callTimedOut // the coordinator may notice first
 	switch {
 	case ctx.Err() != nil:
 		return app.ErrInterrupted
@@ -105,8 +107,10 @@ func (a *Follower) readEnding(ctx context.Context, cl *home.Client, last *sweeps
 
 // failed reports whether the command must exit with code 1.
 func (e *ending) failed(file *spec.Spec, opt Options) bool {
-	noResult := e.noValue || file.Objective.Name == "" && e.Counts.Finished == 0
-	return e.Counts.Failed > 0 || e.noValue && opt.Strict || noResult && e.State == sweeps.SweepCancelled || opt.FailPaused && e.State == sweeps.SweepPaused
+	noResult := e.noValue || (file.Objective.Name == "" && e.Counts.Finished == 0)
+	cancelledWithoutResult := noResult && e.State == sweeps.SweepCancelled
+	failsByPause := opt.FailPaused && e.State == sweeps.SweepPaused
+	return e.Counts.Failed > 0 || (e.noValue && opt.Strict) || cancelledWithoutResult || failsByPause
 }
 
 // showProgress shows a sweep's progress after every change, and at intervals in between, until the sweep has ended or opt
@@ -139,7 +143,8 @@ func (a *Follower) showProgress(
 		case p := <-updates:
 			first := last == nil
 			last = p
-			if f.ObjectiveOpen && a.files.ChooseObjective(ctx, cl, f, last) || f.Refresh(ctx, cl, last) || first {
+			choseObjective := f.ObjectiveOpen && a.files.ChooseObjective(ctx, cl, f, last)
+			if choseObjective || f.Refresh(ctx, cl, last) || first {
 				view.judge(ctx, cl, last.ID)
 			}
 			if err = view.update(last); err == nil && first {
@@ -154,7 +159,7 @@ func (a *Follower) showProgress(
 				err = view.refresh(last)
 			}
 		}
-		if err != nil || last != nil && opt.leaves(last) {
+		if err != nil || (last != nil && opt.leaves(last)) {
 			return last, err
 		}
 	}

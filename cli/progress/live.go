@@ -77,7 +77,9 @@ func trialLines(list []*sweeps.Trial, file *spec.Spec, names []string, at time.T
 		}
 		step, metric, speed := "", "", ""
 		if len(t.Metrics) > 0 {
-			step, metric, speed = "step "+LastStep(t), "last "+shownMetric(t, file), speedOf(t, at)
+			step = "step " + LastStep(t)
+			metric = "last " + shownMetric(t, file)
+			speed = speedOf(t, at)
 		}
 		rows = append(rows, append(row, metric, step, console.Duration(t.Duration(at)), speed))
 	}

@@ -107,7 +107,7 @@ func (a *Follower) describeArtifacts(ctx context.Context, cl *home.Client, sw *s
 		return nil // only swath's copy of the config file
 	}
 	isOnlyConfig := len(artifacts) == 1 && command.SettingsFormat(artifacts[0].Name)
-	if len(artifacts) == 0 || hasModel && isOnlyConfig {
+	if len(artifacts) == 0 || (hasModel && isOnlyConfig) {
 		return nil
 	}
 	size := int64(0)

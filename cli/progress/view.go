@@ -165,7 +165,9 @@ func (v *logView) update(p *sweeps.Progress) error {
 		v.printed = at // the plan has just been printed
 	}
 	paused := p.State == sweeps.SweepPaused
-	if p.State.Terminal() || at.Sub(v.printed) < v.interval(p, at) && paused == (before == sweeps.SweepPaused) {
+	wasPaused := before == sweeps.SweepPaused
+	isDue := at.Sub(v.printed) >= v.interval(p, at) || paused != wasPaused
+	if p.State.Terminal() || !isDue {
 		return nil
 	}
 	v.printed = at

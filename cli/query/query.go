@@ -153,7 +153,7 @@ func (s *SweepSet) HasAtMost(limit, most int) bool {
 	for _, st := range s.Sweeps {
 		begun += st.Dispatched
 	}
-	return limit > 0 && limit <= most || begun <= int64(most)
+	return (limit > 0 && limit <= most) || begun <= int64(most)
 }
 
 // PrintRows prints the trials that match a query.

@@ -137,7 +137,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		score = ", " + score + ","
 	}
 	step := " of " + progress.CheckpointStep(file, found.Step)
-	if found.Unclear || found.Step == 0 && score == "" { // the step is that of the objective, so it is unknown without one
+	if found.Unclear || (found.Step == 0 && score == "") { // the step is that of the objective, so it is unknown without one
 		step = ""
 	}
 	a.Note("checkpoint%s of trial %s/%d%s is in %s", step, st.Name, t.Index, score, opt.out)
@@ -238,7 +238,12 @@ func (a *commands) copyUnsent(ctx context.Context, t *sweeps.Trial, u sweeps.Uns
 		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
 	}
 	k := wire.ListedCheckpoint{Trial: t.ID, Last: true}
-	k.Index, k.Attempt, k.Step, k.Size, k.Saved, k.Value = u.Ref.Index, u.Ref.Attempt, u.Step, u.Size, t.Ended, math.NaN()
+	k.Index = u.Ref.Index
+	k.Attempt = u.Ref.Attempt
+	k.Step = u.Step
+	k.Size = u.Size
+	k.Saved = t.Ended
+	k.Value = math.NaN()
 	return a.printIfJSON(fetchedCheckpoint{checkpointJSON(k), out})
 }
 

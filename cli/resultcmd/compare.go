@@ -43,7 +43,8 @@ get a row each, and accept --format and --where.`,
   swath compare optimizers --format latex
   swath compare optimizers --metric test_acc --format latex`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 || len(args) == 1 && strings.Contains(args[0], "/") {
+			isSingleTrial := len(args) == 1 && strings.Contains(args[0], "/")
+			if len(args) == 0 || isSingleTrial {
 				return fmt.Errorf("%s needs a sweep, or at least two trials or two sweeps\nhint: see `%s --help`", cmd.CommandPath(), cmd.CommandPath())
 			}
 			return nil

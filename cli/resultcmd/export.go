@@ -16,6 +16,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/query"
+	"swath/internal/fileio"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/results/export"
@@ -85,7 +86,7 @@ func formatOf(out string) string {
 func checkExportPath(sweep string, opt exportOptions) error {
 	ext := filepath.Ext(opt.out)
 	kind := strings.ToLower(strings.TrimPrefix(ext, "."))
-	if info, err := os.Stat(opt.out); kind == opt.format || err == nil && info.IsDir() {
+	if kind == opt.format || fileio.IsDir(opt.out) {
 		return nil
 	}
 	sweep, out, stem := command.Quoted(sweep), command.Quoted(opt.out), strings.TrimSuffix(opt.out, ext)

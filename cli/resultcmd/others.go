@@ -40,8 +40,9 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 			prefix = st.Name + ": "
 		}
 		a.warnAbout(st, prefix)
+		lacksTable := summary.Parts != nil && summary.Table == nil
 		switch {
-		case st.MayBe.WithholdWinner() || len(file.Objectives()) != 1 || summary.Parts != nil && summary.Table == nil:
+		case st.MayBe.WithholdWinner() || len(file.Objectives()) != 1 || lacksTable:
 			return whyNoTable(st, file, summary)
 		case summary.Parts != nil && len(names) > 1:
 			return fmt.Errorf("%w: sweep %q has several winners\nhint: name only this sweep, or select one winner with --where", sweeps.ErrInvalid, st.Name)
@@ -58,7 +59,9 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 		for _, note := range summary.Notes {
 			notes = append(notes, prefix+note)
 		}
-		summaries, sweepNames, goal = append(summaries, summary), append(sweepNames, st.Name), cmp.Or(results.GoalsOf(file)[opt.metric], goal)
+		summaries = append(summaries, summary)
+		sweepNames = append(sweepNames, st.Name)
+		goal = cmp.Or(results.GoalsOf(file)[opt.metric], goal)
 	}
 	table := analysis.TableOf(opt.metric, goal, sweepNames, summaries)
 	if first := summaries[0]; first.Table != nil && first.Metric == opt.metric { // its intervals allow for the selection

@@ -160,7 +160,9 @@ func (a *commands) drawable(ctx context.Context, cl *home.Client, sweep string, 
 		return st, d, err
 	}
 	a.warnAbout(st, st.Name+": ")
-	d.Rows, d.Metric, d.Answer = found.Rows, cmp.Or(opt.metric, results.Metric(found.Objective, found.Rows)), analysis.Conclude(d.File, found.Rows)
+	d.Rows = found.Rows
+	d.Metric = cmp.Or(opt.metric, results.Metric(found.Objective, found.Rows))
+	d.Answer = analysis.Conclude(d.File, found.Rows)
 	return st, d.Cached(), nil
 }
 

@@ -122,7 +122,8 @@ func (a *commands) remoteDashboard(ctx context.Context) (*home.Remote, error) {
 		if err != nil {
 			return nil, err
 		}
-		if cl.Close(); !cl.OverSSH() {
+		cl.Close()
+		if !cl.OverSSH() {
 			return nil, nil
 		}
 	}

@@ -21,7 +21,7 @@ func IsExposed(listen string) (bool, error) {
 // isLoopback reports whether only this machine reaches the host.
 func isLoopback(host string) bool {
 	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	return host == "localhost" || (ip != nil && ip.IsLoopback())
 }
 
 // IsLoopbackAddress reports whether addr refers to the loopback interface.

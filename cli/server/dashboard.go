@@ -97,7 +97,8 @@ func (p *Dashboard) readPublic(host string) error {
 		return nil
 	}
 	u, err := url.Parse(strings.TrimSuffix(p.proxyURL, "/"))
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery+u.Fragment != "" {
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	if !isHTTP || u.Host == "" || u.RawQuery+u.Fragment != "" {
 		return fmt.Errorf("--http-url %s: expected an address such as https://hub.example/user/anna/proxy/7421", p.proxyURL)
 	}
 	p.public = u
@@ -108,7 +109,7 @@ func (p *Dashboard) readPublic(host string) error {
 }
 
 // HasMembers reports whether other machines can reach the dashboard, directly or through a reverse proxy. Their browsers need a key.
-func (p *Dashboard) HasMembers() bool { return p.encrypts() || p.proxyURL != "" && !p.Insecure }
+func (p *Dashboard) HasMembers() bool { return p.encrypts() || (p.proxyURL != "" && !p.Insecure) }
 
 // encrypts reports whether the dashboard uses TLS. It leaves that to a reverse proxy, because proxies would not trust its certificate.
 func (p *Dashboard) encrypts() bool {
@@ -215,7 +216,7 @@ func (p *Dashboard) base() string {
 // the account.
 func (p *Dashboard) key() (string, error) {
 	switch {
-	case p.members == nil || !p.HasMembers() && access.KnowsAccounts(p.listener):
+	case p.members == nil || (!p.HasMembers() && access.KnowsAccounts(p.listener)):
 		return "", nil
 	case !p.PrintsTokens():
 		return keyWithheld, nil
@@ -263,7 +264,8 @@ func prepare(sub *sweeps.Submission) (notes []string, err error) {
 	if _, err := f.ScanData(); err != nil {
 		return nil, err
 	}
-	if s.Trainer == "" && f.Program().Local() || len(s.Data) > 0 {
+	hasLocalProgram := s.Trainer == "" && f.Program().Local()
+	if hasLocalProgram || len(s.Data) > 0 {
 		notes = append(notes, fmt.Sprintf("Only machines that have the directory %s can run the sweep. Unlike `swath submit`, the dashboard does not copy it.", sub.WorkDir))
 	}
 	return notes, nil

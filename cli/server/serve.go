@@ -27,7 +27,8 @@ func (a *Host) PrintsTokens() bool { return !a.HideTokens && !inJournal() }
 func inJournal() bool {
 	_, inode, _ := strings.Cut(os.Getenv("JOURNAL_STREAM"), ":")
 	to, _ := os.Readlink("/proc/self/fd/2") // empty on other systems
-	return os.Getenv("NOTIFY_SOCKET") != "" || inode != "" && to == "socket:["+inode+"]"
+	stderrIsJournal := inode != "" && to == "socket:["+inode+"]"
+	return os.Getenv("NOTIFY_SOCKET") != "" || stderrIsJournal
 }
 
 // closeHome makes an earlier version's home inaccessible to other accounts, unless users work in the directory itself.

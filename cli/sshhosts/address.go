@@ -21,7 +21,8 @@ func (a *commands) withFreePort(r coordinatorRequest, last, next home.Start, pro
 	next = a.withAddress(last, next, r.Server, process.isRunning)
 	flags := flagValues(next.Flags)
 	addr := flags.value("listen")
-	if addr == "" || addr == listen && !wasAutomatic {
+	isUsersChoice := addr == listen && !wasAutomatic
+	if addr == "" || isUsersChoice {
 		_ = os.Remove(record)
 		return next, ""
 	}
@@ -53,7 +54,8 @@ func (a *commands) withAddress(last, next home.Start, server, running bool) home
 		addr = withPortOf(addr, last.Address)
 	}
 	next.Address = addr
-	if server || flags.value("listen") != "" && flags.servesOtherMachines(addr) {
+	isExposedByFlag := flags.value("listen") != "" && flags.servesOtherMachines(addr)
+	if server || isExposedByFlag {
 		// The flag has the final port from the start, so that the next request finds nothing to change.
 		next.Flags = flags.with(flagValues{"listen": {freeAddress(addr, addr)}})
 	}

@@ -128,7 +128,8 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 	case ctx.Err() != nil:
 		return app.ErrInterrupted
 	case remain == 0:
-		all := len(names) == 0 || on != nil && slices.Contains(names, on.Host)
+		namesServer := on != nil && slices.Contains(names, on.Host)
+		all := len(names) == 0 || namesServer
 		request := coordinatorRequest{Stop: true, UnlessLaunches: !all}
 		if on != nil {
 			err = a.downServer(ctx, *on, request, opt.forget && all)
@@ -184,7 +185,8 @@ func (a *commands) stopHost(ctx context.Context, h upHost, forget bool) (reached
 	if _, err := a.link(h.Host).Stop(ctx, syscall.SIGTERM); err != nil {
 		return reached, err
 	}
-	if forget || h.SSH == nil && h.keptSettings() == nil {
+	hasNoSettings := h.SSH == nil && h.keptSettings() == nil
+	if forget || hasNoSettings {
 		err = a.discardHost(h, a.hostFile(h.Host))
 	} else {
 		err = os.Rename(a.hostFile(h.Host), a.stoppedFile(h.Host))

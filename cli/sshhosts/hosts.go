@@ -190,7 +190,10 @@ func (a *commands) hostStatus(ctx context.Context, h upHost, workers []sweeps.Wo
 	s := hostStatus{upHost: h, State: "away"}
 	for _, w := range workers {
 		if string(w.ID) == h.Worker {
-			s.State, s.Running, s.Slots, s.GPUs = apijson.FromWorker(w).State, w.Running, w.Slots, console.GPUSummary(w.GPUs)
+			s.State = apijson.FromWorker(w).State
+			s.Running = w.Running
+			s.Slots = w.Slots
+			s.GPUs = console.GPUSummary(w.GPUs)
 		}
 	}
 	_, linked, notHere := a.link(h.Host).Running()
@@ -199,7 +202,7 @@ func (a *commands) hostStatus(ctx context.Context, h upHost, workers []sweeps.Wo
 		s.State, s.Problem = "unknown", "no SSH connection to the coordinator's host"
 	case unreached != nil:
 		s.Problem = "no coordinator is running; `swath up` starts it"
-	case h.Exited != nil || s.State == "away" && exitsWhenIdle(h.Args):
+	case h.Exited != nil || (s.State == "away" && exitsWhenIdle(h.Args)):
 		reply, err := a.askStatus(ctx, h)
 		if reply.Exited != nil {
 			s.Exited = reply.Exited

@@ -61,7 +61,9 @@ func (s *sshFlags) hosts(args []string) (hosts []upHost, err error) {
 	var command sshCommand
 	end := func() {
 		found, problem := command.hosts()
-		hosts, err, command = append(hosts, found...), errors.Join(err, problem), sshCommand{}
+		hosts = append(hosts, found...)
+		err = errors.Join(err, problem)
+		command = sshCommand{}
 	}
 	for i := range len(args) + 1 {
 		for _, option := range s.given {

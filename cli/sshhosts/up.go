@@ -148,8 +148,9 @@ func (a *commands) upHosts(ctx context.Context, args []string, opt upOptions) er
 	}
 	hosts := named
 	for _, h := range known {
-		affected := on != nil && !h.ForServer || len(opt.coordinatorFlags) > 0 // its coordinator may get another address
-		if len(named) == 0 || affected && !slices.Contains(hostNames(named), h.Host) {
+		movesToServer := on != nil && !h.ForServer
+		affected := movesToServer || len(opt.coordinatorFlags) > 0 // its coordinator may get another address
+		if len(named) == 0 || (affected && !slices.Contains(hostNames(named), h.Host)) {
 			hosts = append(hosts, h)
 		}
 	}
@@ -164,9 +165,9 @@ func (a *commands) upHosts(ctx context.Context, args []string, opt upOptions) er
 
 // check returns an error for flags that would have no effect, or cannot work.
 func (opt upOptions) check(hasHosts bool) error {
-	idle := exitsWhenIdle(opt.workerFlags)
+	needsHost := exitsWhenIdle(opt.workerFlags) || (opt.remoteHome != "" && opt.on == "")
 	switch {
-	case !hasHosts && (idle || opt.remoteHome != "" && opt.on == ""):
+	case !hasHosts && needsHost:
 		return errors.New("--remote-home and --idle-exit need a HOST")
 	case !hasHosts && flagValue(opt.workerFlags, "on-idle-exit") != "":
 		return ErrNoIdleExit
@@ -321,7 +322,7 @@ func (s *upSession) noteLifetime() error {
 func (a *commands) upLocal(ctx context.Context, flags flagValues) (cl *home.Client, reply coordinatorReply, err error) {
 	cl, err = a.connect(ctx)
 	missing, own := errors.Is(err, sweeps.ErrUnavailable), err == nil && home.IsOwnAddress(a.Config.Home, cl.Addr)
-	if a.Config.Coordinator != "" || !missing && !own {
+	if a.Config.Coordinator != "" || (!missing && !own) {
 		if err == nil && len(flags) > 0 {
 			a.Warn("%s has no effect, because swath up does not manage the coordinator at %s", flags, cl.Addr)
 		}

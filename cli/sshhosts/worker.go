@@ -47,7 +47,9 @@ func (s *upSession) start(ctx context.Context, h upHost, repair bool) (w started
 	for _, other := range s.hosts {
 		r.Listed = append(r.Listed, other.owner())
 	}
-	r.Owner, r.CoordinatorID, w.through = h.owner(), s.coordinatorID(), throughSSH
+	r.Owner = h.owner()
+	r.CoordinatorID = s.coordinatorID()
+	w.through = throughSSH
 	if h.ForServer { // a tunnel would depend on this machine
 		g := s.cl.Link.Greeting()
 		r.Server = &g
@@ -80,7 +82,10 @@ func (s *upSession) start(ctx context.Context, h upHost, repair bool) (w started
 			return w, err
 		}
 	}
-	h.Worker, h.Exited, h.Through, h.Program = cmp.Or(w.Worker, h.Worker), w.Exited, w.through, h.ssh().Path(p)
+	h.Worker = cmp.Or(w.Worker, h.Worker)
+	h.Exited = w.Exited
+	h.Through = w.through
+	h.Program = h.ssh().Path(p)
 	return w, s.keepHost(h)
 }
 

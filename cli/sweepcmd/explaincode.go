@@ -197,7 +197,7 @@ func relocated(run *sweeps.Provenance, root string, out restoredCode, text sweep
 			}
 		}
 		parent := filepath.Dir(filepath.Dir(filepath.Join(out.Path, f.Path)))
-		isInstallable := parent == root || filepath.Base(parent) == "src" && !fileio.IsFile(filepath.Join(parent, "__init__.py"))
+		isInstallable := parent == root || (filepath.Base(parent) == "src" && !fileio.IsFile(filepath.Join(parent, "__init__.py")))
 		if path.Base(f.Path) == "__init__.py" && isInstallable && !slices.Contains(packages, parent) {
 			packages = append(packages, parent)
 		}
@@ -212,7 +212,8 @@ func relocated(run *sweeps.Provenance, root string, out restoredCode, text sweep
 		return i >= 0
 	}
 	moved.Env = slices.Clone(run.Env)
-	if withPackages(moved.Command); !withPackages(moved.Env) && len(packages) > 0 {
+	withPackages(moved.Command)
+	if !withPackages(moved.Env) && len(packages) > 0 {
 		moved.Env = append(moved.Env, "PYTHONPATH="+strings.Join(packages, ":"))
 	}
 	return &moved

@@ -196,7 +196,8 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 	if err != nil {
 		return err
 	}
-	if len(indices) > 0 == (opt.best > 0) || opt.best == 0 && opt.where != "" {
+	namesTrials, selectsBest := len(indices) > 0, opt.best > 0
+	if namesTrials == selectsBest || (opt.best == 0 && opt.where != "") {
 		return errors.New("extend: select trials with --best N, or name them as SWEEP/INDEX")
 	}
 	return a.extendSweep(ctx, sweep, func(ctx context.Context, cl *home.Client, told io.Writer, before *sweeps.SweepStatus) (*sweeps.SweepStatus, error) {

@@ -133,7 +133,9 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 			varied := "-"
 			changed := ""
 			if i < mostValued {
-				best, varied, changed = a.bestValue(ctx, cl, history[st.ID]), history[st.ID].varied(width), history[st.ID].changed(width)
+				best = a.bestValue(ctx, cl, history[st.ID])
+				varied = history[st.ID].varied(width)
+				changed = history[st.ID].changed(width)
 			}
 			rows[i] = append(slices.Insert(rows[i], bestColumn, best), projectName(st.WorkDir, all), varied, age(console.Now().Sub(st.Created)), changed)
 		})

@@ -36,7 +36,9 @@ which frees their slots immediately. They later resume from their last checkpoin
 
 // pause pauses the sweeps in args.
 func (a *commands) pause(ctx context.Context, args []string, opt pauseOptions) error {
-	pausable := func(s sweeps.SweepState) bool { return s == sweeps.SweepRunning || opt.now && s == sweeps.SweepPaused }
+	pausable := func(s sweeps.SweepState) bool {
+		return s == sweeps.SweepRunning || (opt.now && s == sweeps.SweepPaused)
+	}
 	return a.query.ForEachSweep(ctx, args, pausable, func(sweep string) error {
 		return a.control(ctx, sweep, func(cl *home.Client) (*sweeps.SweepStatus, error) {
 			return cl.Pause(ctx, sweep, opt.now)

@@ -127,7 +127,10 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 			return err
 		}
 	}
-	if reuse == nil && f.Spec.Reuse || reuse != nil && *reuse {
+	if reuse == nil {
+		reuse = &f.Spec.Reuse
+	}
+	if *reuse {
 		if err := a.files.PlanReuse(ctx, f); err != nil {
 			return err
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -128,8 +128,7 @@ func isSweepFile(word string) bool {
 	case ".yaml", ".yml":
 		return true
 	}
-	st, err := os.Stat(word)
-	return word == "-" || err == nil && st.Mode().IsRegular()
+	return word == "-" || fileio.IsFile(word)
 }
 
 // ruleName matches the name before a pattern: the text before the first equals sign, unless that sign is part of the

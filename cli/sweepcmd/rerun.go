@@ -88,7 +88,9 @@ func (a *commands) resolveTrials(ctx context.Context, commandName string, args [
 		}
 		n, err := strconv.ParseInt(index, 10, 64)
 		_, isBest := sweeps.CutBest(index)
-		if err != nil && !isBest || n < 0 || i > 0 && name != sweep {
+		isMalformed := err != nil && !isBest
+		isOfOtherSweep := i > 0 && name != sweep
+		if isMalformed || n < 0 || isOfOtherSweep {
 			return "", nil, fmt.Errorf("%s cannot select trials by %q\nhint: list trials of one sweep, as SWEEP/INDEX, SWEEP/FIRST-LAST or SWEEP/best", commandName, strings.Join(args, " "))
 		}
 		if isBest {

@@ -16,7 +16,7 @@ import (
 
 // resumingTrials returns the trials that a rerun selects and that will resume from a checkpoint of their own.
 func resumingTrials(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, which sweeps.Rerun) ([]*sweeps.Trial, error) {
-	if f, err := sweepfile.ParseRecorded(st); which.Fresh || err == nil && f.Spec.StartsOver {
+	if f, err := sweepfile.ParseRecorded(st); which.Fresh || (err == nil && f.Spec.StartsOver) {
 		return nil, nil
 	}
 	kept, err := cl.Checkpoints(ctx, string(st.ID), "")
@@ -33,7 +33,8 @@ func resumingTrials(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus
 		if i < 0 || !stored[t.Checkpoints[i].Digest] || t.Checkpoints[i].Attempt == 0 || !t.State.Terminal() || t.Outcome.Class.Finishes() {
 			return true
 		}
-		if which.Failed && t.State == sweeps.TrialFailed || slices.Contains(which.Indices, t.Index) {
+		isSelectedAsFailed := which.Failed && t.State == sweeps.TrialFailed
+		if isSelectedAsFailed || slices.Contains(which.Indices, t.Index) {
 			resuming = append(resuming, t)
 		}
 		return true

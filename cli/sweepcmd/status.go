@@ -117,7 +117,8 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 	warnings := st.AllWarnings.AtLeast(sweeps.LevelWarning)
 	if unreadable == nil && progress.LacksObjective(ctx, cl, st, file) {
 		w := progress.NoObjectiveWarning(st, file)
-		if warnings.Add(w); !a.JSON { // the other warnings are rows of the status
+		warnings.Add(w)
+		if !a.JSON { // the other warnings are rows of the status
 			defer a.Warning("", w)
 		}
 	}
@@ -252,7 +253,8 @@ func (a *commands) printStatus(
 	if left != "" {
 		row("time", "%s", left)
 	}
-	if best.Trial != nil && !st.MayBe.WithholdWinner() && (answer == nil || len(answer.Tradeoffs) == 0 && answer.Parts == nil) {
+	hasSeveralWinners := answer != nil && (len(answer.Tradeoffs) > 0 || answer.Parts != nil)
+	if best.Trial != nil && !st.MayBe.WithholdWinner() && !hasSeveralWinners {
 		row("best", "%s:%s", best, best.Parameters())
 	}
 	if answer != nil && answer.Answer != "" {

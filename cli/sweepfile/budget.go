@@ -101,7 +101,7 @@ func (f *File) usually(name string) any {
 func (f *File) ExpectedValues(t *sweeps.Trial) int64 {
 	s, all := t.Metrics[f.Spec.Objective.Name], int64(math.Ceil(f.epochs(t.Params)))
 	each := s.Count > 2 && (s.LastStep == s.Count || s.LastStep == s.Count-1) // a program may print more often than once an epoch
-	if s.Count > all || f.Spec.Trainer == "" && !each {
+	if s.Count > all || (f.Spec.Trainer == "" && !each) {
 		return 0
 	}
 	return all

@@ -17,13 +17,13 @@ import (
 func SameDirectory(a, b string) bool {
 	x, errX := os.Stat(a)
 	y, errY := os.Stat(b)
-	return a == b || errX == nil && errY == nil && os.SameFile(x, y)
+	return a == b || (errX == nil && errY == nil && os.SameFile(x, y))
 }
 
 // IsNumberedName reports whether name equals of, with or without a numeric suffix.
 func IsNumberedName(name, of string) bool {
 	number, is := strings.CutPrefix(name, of+"-")
-	return name == of || is && strings.Trim(number, "0123456789") == ""
+	return name == of || (is && strings.Trim(number, "0123456789") == "")
 }
 
 // OwnsSweep reports whether a sweep belongs to the file's directory. If the sweep's directory no longer exists and the

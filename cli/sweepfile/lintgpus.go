@@ -31,7 +31,7 @@ func (f *File) gpuMistakes(hasGPUs func() bool) (all []mistake) {
 	s := command.SelectsGPUs(task.Command, f.Program().Sources())
 	// Without resources, hiding all GPUs or choosing one by slot is deliberate.
 	deliberate := s.Value == "" || s.Value == "-1" || strings.Contains(strings.ToLower(s.Value), "slot")
-	if s.Variable != "" && (needs.WantsGPU() || !deliberate && hasGPUs()) {
+	if s.Variable != "" && (needs.WantsGPU() || (!deliberate && hasGPUs())) {
 		all = append(all, mistake{
 			FileError: f.Spec.ErrorAt("resources", "%s sets %s, so trials ignore the GPUs that swath assigns, and may all use the same one", s.Where, s.Variable),
 			hint:      "remove the assignment; each trial sees only its own GPUs, numbered from 0",

@@ -86,7 +86,8 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 	if proposed, err := spec.Parse(source, file); err == nil && len(missing) == 0 {
 		change = adapt(program, reads, &File{Spec: proposed, WorkDir: dir})
 	}
-	if !asks || len(missing) > 0 || change.advice != "" && change.lines == nil {
+	needsManualEdit := change.advice != "" && change.lines == nil
+	if !asks || len(missing) > 0 || needsManualEdit {
 		fill := ""
 		if len(missing) > 0 {
 			fill = ", fill in " + strings.Join(missing, ", ")

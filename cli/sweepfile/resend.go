@@ -14,7 +14,7 @@ import (
 
 // Unsent reports whether this machine has code or data of the file's sweep that other machines cannot get from the coordinator.
 func (f *File) Unsent(sw *sweeps.Sweep) bool {
-	return fileio.Exists(f.WorkDir) && (sw.Code.Digest == "" && f.canCopy() || lacksData(sw))
+	return fileio.Exists(f.WorkDir) && ((sw.Code.Digest == "" && f.canCopy()) || lacksData(sw))
 }
 
 func lacksData(sw *sweeps.Sweep) bool {
@@ -63,7 +63,7 @@ func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.Swee
 func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *File) (err error) {
 	e := sweeps.Edit{Source: st.Source, File: st.File, Of: len(st.Versions) + 1, Resumes: true}
 	unsent := f.Unsent(st.Sweep)
-	if lacksData(st.Sweep) || unsent && f.function() != "" {
+	if lacksData(st.Sweep) || (unsent && f.function() != "") {
 		if e.Data, err = a.sendData(ctx, cl, st.ID, f, true); err != nil {
 			return err
 		}
@@ -83,7 +83,8 @@ func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	}
 	sent, _ := cl.SourceText(ctx, st.ID) // an older coordinator has none
 	onlyOutputsDiffer := st.Code.Digest != "" && sent.ID != "" && sent.ID == e.Text.ID && !sent.Partial && st.Failed == 0
-	if onlyOutputsDiffer || e.Code.Digest == st.Code.Digest && e.Code.Version == st.Code.Version {
+	isUnchanged := e.Code.Digest == st.Code.Digest && e.Code.Version == st.Code.Version
+	if onlyOutputsDiffer || isUnchanged {
 		e.Code, e.Text = sweeps.Code{}, sweeps.SourceText{}
 	}
 	if e.Code == (sweeps.Code{}) && len(e.Data) == 0 {

@@ -83,7 +83,8 @@ func (f *File) FindSeed() (found SeedSearch) {
 	if err == nil && command.Passes(task) && program.IsIncomplete() { // it may have the option
 		return SeedSearch{Default: found.Default}
 	}
-	isKnown := program.IsKnown() || !command.Passes(task) && len(task.Settings) > 0
+	usesOnlyConfigFiles := !command.Passes(task) && len(task.Settings) > 0
+	isKnown := program.IsKnown() || usesOnlyConfigFiles
 	found.IsLost = found.Candidates == nil && isKnown
 	return found
 }

@@ -157,6 +157,11 @@ func (a *Loader) copyFolder(ctx context.Context, cl *home.Client, id sweeps.Swee
 	}
 	now := f.Program().Version()
 	f.sent = tree
-	c.Digest, c.Size, c.Pieces, c.Dir, c.Commit, c.Dirty = info.Digest, info.Size, d.Digest, tree.Dir, now.Commit, now.Dirty
+	c.Digest = info.Digest
+	c.Size = info.Size
+	c.Pieces = d.Digest
+	c.Dir = tree.Dir
+	c.Commit = now.Commit
+	c.Dirty = now.Dirty
 	return nil
 }

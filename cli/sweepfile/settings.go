@@ -172,7 +172,7 @@ func (f *File) overriddenSettings() (all []mistake) {
 		isDefault := slices.ContainsFunc(program.Declared(), func(o command.Declared) bool { return strings.Contains(o.Default, file) })
 		isLiteral := strings.Contains(source, `"`+file+`"`) || strings.Contains(source, "'"+file+"'")
 		isArgument := slices.ContainsFunc(command.Words(task.Command), func(word string) bool { return word == file || strings.HasSuffix(word, "="+file) })
-		if isRead := isArgument || isLiteral && !isDefault; !isRead || slices.Contains(task.Settings, file) {
+		if isRead := isArgument || (isLiteral && !isDefault); !isRead || slices.Contains(task.Settings, file) {
 			continue
 		}
 		text, _ := code.Reader(f.WorkDir)(file) // an unreadable file has no keys
