@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -258,12 +259,17 @@ func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *quer
 	for i, name := range groups.Aggregates {
 		values := make([]any, len(c.Names))
 		for _, g := range groups.Groups {
-			if at := slices.Index(c.Names, fmt.Sprint(g.By[groups.By[0]])); at >= 0 && g.Aggregates[i] == g.Aggregates[i] {
+			if at := slices.Index(c.Names, fmt.Sprint(g.By[groups.By[0]])); at >= 0 && !math.IsNaN(g.Aggregates[i]) {
 				values[at] = g.Aggregates[i]
 			}
 		}
 		c.Add("metric", name, values...)
 	}
+	return addTrialPairs(ctx, cl, of, shared, seeds, c)
+}
+
+// addTrialPairs compares the objective between those trials of two sweeps that have the same parameters.
+func addTrialPairs(ctx context.Context, cl *home.Client, of *query.SweepSet, shared, seeds []string, c *analysis.Comparison) error {
 	objective := of.Objective()
 	if objective == "" || len(shared) == 0 || len(c.Names) != 2 {
 		return nil
@@ -272,7 +278,7 @@ func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *quer
 	for _, name := range slices.Concat(shared, seeds) {
 		by += ",params[" + strconv.Quote(name) + "]"
 	}
-	groups, _, err = cl.QueryGroups(ctx, of.Question(results.Question{GroupBy: by, Agg: "mean(best[" + strconv.Quote(objective) + "])"}, ""))
+	groups, _, err := cl.QueryGroups(ctx, of.Question(results.Question{GroupBy: by, Agg: "mean(best[" + strconv.Quote(objective) + "])"}, ""))
 	if errors.Is(err, sweeps.ErrInvalid) {
 		return nil // too many groups to pair them
 	}

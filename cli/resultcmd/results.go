@@ -15,6 +15,7 @@ import (
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/tabular"
+	"swath/sweeps"
 )
 
 // resultsOptions are the flags of results.
@@ -138,47 +139,10 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 		layout.Empty = fmt.Sprintf("no trial of %s has all the numbers that --pareto compares", of)
 	}
 	if q.Grouped() {
-		if q.Agg == "" && opt.pivot != "" {
-			q.Agg = "count()"
-			if o := of.Objective(); o != "" {
-				q.Agg = "mean(best[" + strconv.Quote(o) + "])"
-			}
-		}
-		if opt.agg == "" && len(of.Sweeps) == 1 {
-			q.Limit = 0 // the summary may change the order
-		}
-		groups, hints, err := cl.QueryGroups(ctx, of.Question(q, ""))
+		groups, err := a.queryGroups(ctx, cl, of, q, format, opt)
 		if err != nil {
 			return err
 		}
-		cells := ""
-		if opt.pivot != "" && len(groups.Aggregates) == 1 && len(groups.Groups) > 0 {
-			cells = "the cells are " + groups.Aggregates[0]
-		}
-		chosen := opt.agg != ""
-		complete := !format.Exact() && !(chosen && format == results.Table)
-		if len(of.Sweeps) == 1 && (complete || strings.Contains(strings.Join(groups.Aggregates, " "), "ci(")) {
-			if answer := a.query.Conclude(ctx, cl, of.Sweeps[0], opt.where); answer != nil {
-				var note string
-				groups, note = answer.Groups(groups, analysis.GroupOptions{Chosen: chosen, Sorted: q.Sort != "", Display: complete})
-				hints = append(hints, note)
-			}
-		}
-		if opt.pivot != "" {
-			if cells != "" && len(groups.Aggregates) > 1 {
-				cells += " with its 95% confidence interval"
-			}
-			if cells != "" {
-				a.Note("%s", cells)
-			}
-			if groups, err = results.Pivot(groups, groups.By[len(groups.By)-1], format); err != nil {
-				return err
-			}
-		}
-		if opt.limit > 0 && opt.limit < len(groups.Groups) {
-			groups.Groups = groups.Groups[:opt.limit]
-		}
-		a.query.PrintHints(hints)
 		return results.WriteGroups(out, format, groups, layout)
 	}
 	w := a.query.NewRowWriter(out, of, format, opt.columns, layout)
@@ -209,4 +173,50 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 		a.Note("%s", tabular.Clean(w.Answer.Answer))
 	}
 	return nil
+}
+
+// queryGroups returns the groups of --group-by, --agg and --pivot, and prints the notes about them.
+func (a *commands) queryGroups(ctx context.Context, cl *home.Client, of *query.SweepSet, q results.Question, format results.Format, opt resultsOptions) (sweeps.TrialGroups, error) {
+	if q.Agg == "" && opt.pivot != "" {
+		q.Agg = "count()"
+		if o := of.Objective(); o != "" {
+			q.Agg = "mean(best[" + strconv.Quote(o) + "])"
+		}
+	}
+	if opt.agg == "" && len(of.Sweeps) == 1 {
+		q.Limit = 0 // the summary may change the order
+	}
+	groups, hints, err := cl.QueryGroups(ctx, of.Question(q, ""))
+	if err != nil {
+		return groups, err
+	}
+	cells := ""
+	if opt.pivot != "" && len(groups.Aggregates) == 1 && len(groups.Groups) > 0 {
+		cells = "the cells are " + groups.Aggregates[0]
+	}
+	chosen := opt.agg != ""
+	complete := !format.Exact() && !(chosen && format == results.Table)
+	if len(of.Sweeps) == 1 && (complete || strings.Contains(strings.Join(groups.Aggregates, " "), "ci(")) {
+		if answer := a.query.Conclude(ctx, cl, of.Sweeps[0], opt.where); answer != nil {
+			var note string
+			groups, note = answer.Groups(groups, analysis.GroupOptions{Chosen: chosen, Sorted: q.Sort != "", Display: complete})
+			hints = append(hints, note)
+		}
+	}
+	if opt.pivot != "" {
+		if cells != "" && len(groups.Aggregates) > 1 {
+			cells += " with its 95% confidence interval"
+		}
+		if cells != "" {
+			a.Note("%s", cells)
+		}
+		if groups, err = results.Pivot(groups, groups.By[len(groups.By)-1], format); err != nil {
+			return groups, err
+		}
+	}
+	if opt.limit > 0 && opt.limit < len(groups.Groups) {
+		groups.Groups = groups.Groups[:opt.limit]
+	}
+	a.query.PrintHints(hints)
+	return groups, nil
 }

@@ -250,23 +250,7 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 				a.hostFailed(host, "cannot start a worker", err)
 				return
 			}
-			through, python := "", ""
-			if started.Python != "" {
-				python = "; Python: " + started.Python
-			}
-			if started.through == throughSSH {
-				through = ", through ssh"
-			}
-			_ = a.PrintResult(object{"host": host.Host, "worker": started.Worker, "state": "ready", "python": started.Python}, // the exit code is about the workers
-				"%s: worker %s ready: %s%s (%s)%s", host.Host, started.Worker, plural.Count(started.Slots, "slot"),
-				through, console.Now().Sub(began).Round(100*time.Millisecond), python)
-			if started.OnServer && flagValue(host.Args, "on-idle-exit") != "" {
-				host.Args = withoutStopCommand(host.Args)
-				a.Warn("%s: --on-idle-exit does not apply to this host, because it runs the coordinator; a rented machine is billed until you stop it", host.Host)
-			}
-			if kept := host.keptSettings(); len(kept) > 0 {
-				a.Note("%s: using %s", host.Host, shellWords(kept))
-			}
+			a.printWorkerReady(host, started, began)
 		})
 	}
 	wg.Wait()
@@ -302,6 +286,27 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 		return app.ExitCode(app.ExitFailed)
 	}
 	return nil
+}
+
+// printWorkerReady reports a started worker, and the settings that its host keeps.
+func (a *commands) printWorkerReady(host upHost, started startedWorker, began time.Time) {
+	through, python := "", ""
+	if started.Python != "" {
+		python = "; Python: " + started.Python
+	}
+	if started.through == throughSSH {
+		through = ", through ssh"
+	}
+	_ = a.PrintResult(object{"host": host.Host, "worker": started.Worker, "state": "ready", "python": started.Python}, // the exit code is about the workers
+		"%s: worker %s ready: %s%s (%s)%s", host.Host, started.Worker, plural.Count(started.Slots, "slot"),
+		through, console.Now().Sub(began).Round(100*time.Millisecond), python)
+	if started.OnServer && flagValue(host.Args, "on-idle-exit") != "" {
+		host.Args = withoutStopCommand(host.Args)
+		a.Warn("%s: --on-idle-exit does not apply to this host, because it runs the coordinator; a rented machine is billed until you stop it", host.Host)
+	}
+	if kept := host.keptSettings(); len(kept) > 0 {
+		a.Note("%s: using %s", host.Host, shellWords(kept))
+	}
 }
 
 // noteLifetime says what the new workers depend on.

@@ -97,30 +97,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		return err
 	}
 	if !opt.asJSON {
-		if each := cmp.Or(opt.trialTime, f.Spec.TrainTime); each > 0 {
-			a.Note("%s", f.Budget(each, a.Config.Slots))
-		} else if so, sweep := a.progress.EarlierTrialTimes(ctx, f); so.MeanTrial() > 0 {
-			a.Note("%s, if the others are like the %s of %s", f.Budget(so.MeanTrial(), a.Config.Slots), console.TrialCount(so.Trials), sweep)
-		}
-		if m, err := a.host.ThisMachine(ctx); err == nil {
-			if idle := f.IdleGPUsNote(len(m.GPUs.Devices)); idle != "" {
-				a.Note("%s", idle)
-			}
-		}
-	}
-	if !opt.asJSON {
-		data, err := f.ScanData()
-		if err != nil { // as with the program, the data may be where the sweep is submitted
-			a.Warn("%s", err)
-		}
-		for _, d := range data {
-			a.Note("%s", d.Summary())
-		}
-		for _, note := range []string{f.CommandNote(), f.OutputsNote(a.Config.Home), largeGridAdvice(f)} {
-			if note != "" {
-				a.Note("%s", note)
-			}
-		}
+		a.printPlanNotes(ctx, f, opt)
 	}
 	if f.Spec.Resources.Machines > 1 && !opt.asJSON {
 		if err := a.planMachines(ctx, f); err != nil {
@@ -139,6 +116,32 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		return f.CheckTrainer() // reports the mistakes that run would report
 	}
 	return nil
+}
+
+// printPlanNotes prints the estimated duration, and notes on the GPUs, the data, the command and the outputs.
+func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt planOptions) {
+	if each := cmp.Or(opt.trialTime, f.Spec.TrainTime); each > 0 {
+		a.Note("%s", f.Budget(each, a.Config.Slots))
+	} else if so, sweep := a.progress.EarlierTrialTimes(ctx, f); so.MeanTrial() > 0 {
+		a.Note("%s, if the others are like the %s of %s", f.Budget(so.MeanTrial(), a.Config.Slots), console.TrialCount(so.Trials), sweep)
+	}
+	if m, err := a.host.ThisMachine(ctx); err == nil {
+		if idle := f.IdleGPUsNote(len(m.GPUs.Devices)); idle != "" {
+			a.Note("%s", idle)
+		}
+	}
+	data, err := f.ScanData()
+	if err != nil { // as with the program, the data may be where the sweep is submitted
+		a.Warn("%s", err)
+	}
+	for _, d := range data {
+		a.Note("%s", d.Summary())
+	}
+	for _, note := range []string{f.CommandNote(), f.OutputsNote(a.Config.Home), largeGridAdvice(f)} {
+		if note != "" {
+			a.Note("%s", note)
+		}
+	}
 }
 
 func (a *commands) printPlan(ctx context.Context, f *sweepfile.File, opt planOptions) error {

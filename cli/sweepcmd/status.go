@@ -141,21 +141,12 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 	if err != nil {
 		return err
 	}
-	left := ""
 	over := ""
 	best := progress.BestTrial{}
 	if unreadable == nil {
 		best, over = progress.BestTrialOf(ctx, cl, st.ID, file), overLimits(ctx, cl, st, file)
 	}
-	if f, err := sweepfile.ParseRecorded(st); err == nil && !cl.Offline { // else another version wrote it
-		so := progress.TrialTimesOf(ctx, cl, st.ID)
-		so.TimeCurves(ctx, cl, st, f, console.Now())
-		if o, ok := so.ETA(st, f, console.Now()); ok {
-			left = o.String()
-		} else if st.Total < 0 && st.State == sweeps.SweepRunning && so.Trials > 0 {
-			left = fmt.Sprintf("unlimited, because run_cap is not set; a trial takes %s", console.FineDuration(so.MeanTrial()))
-		}
-	}
+	left := describeTimeLeft(ctx, cl, st)
 	if st.By == cl.User() {
 		st.By = "" // the user knows
 	}
@@ -169,6 +160,20 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 		}
 	}
 	return a.printRunning(st, a.sparks(ctx, cl, st))
+}
+
+// describeTimeLeft estimates the remaining time of a sweep; empty if there is no estimate.
+func describeTimeLeft(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) (left string) {
+	if f, err := sweepfile.ParseRecorded(st); err == nil && !cl.Offline { // else another version wrote it
+		so := progress.TrialTimesOf(ctx, cl, st.ID)
+		so.TimeCurves(ctx, cl, st, f, console.Now())
+		if o, ok := so.ETA(st, f, console.Now()); ok {
+			left = o.String()
+		} else if st.Total < 0 && st.State == sweeps.SweepRunning && so.Trials > 0 {
+			left = fmt.Sprintf("unlimited, because run_cap is not set; a trial takes %s", console.FineDuration(so.MeanTrial()))
+		}
+	}
+	return left
 }
 
 // overLimits describes how many trials violate metric constraints.

@@ -47,25 +47,30 @@ environment of the trainer protocol, it trains that trial instead.`,
 			if !protocol.Attempted() {
 				return a.describeTrainer(t)
 			}
-			session, err := protocol.FromEnv()
-			if err != nil {
-				return err
-			}
-			err = t.Run(cmd.Context(), session)
-			if errors.Is(err, context.Canceled) && !errors.As(err, new(trainer.Interrupted)) {
-				err = errors.New("interrupted before training started")
-			}
-			if err != nil {
-				fmt.Fprintln(a.Stderr, err)
-			}
-			if code := session.Finish(err); code != 0 {
-				return app.ExitCode(code)
-			}
-			return nil
+			return a.runTrainer(cmd.Context(), t)
 		},
 	}
 	a.AddJSONFlag(cmd.Flags(), "print each trainer as a line of JSON")
 	return cmd
+}
+
+// runTrainer runs a built-in trainer as the attempt that a worker has started.
+func (a *commands) runTrainer(ctx context.Context, t builtin.Trainer) error {
+	session, err := protocol.FromEnv()
+	if err != nil {
+		return err
+	}
+	err = t.Run(ctx, session)
+	if errors.Is(err, context.Canceled) && !errors.As(err, new(trainer.Interrupted)) {
+		err = errors.New("interrupted before training started")
+	}
+	if err != nil {
+		fmt.Fprintln(a.Stderr, err)
+	}
+	if code := session.Finish(err); code != 0 {
+		return app.ExitCode(code)
+	}
+	return nil
 }
 
 func (a *commands) describeTrainer(t builtin.Trainer) error {

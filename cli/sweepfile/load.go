@@ -191,6 +191,14 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	if err := f.checkView(); err != nil {
 		return nil, err
 	}
+	if err := a.lint(f, opt); err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+// lint prints the warnings that come from comparing the file with its program. With --strict, the severe ones are errors.
+func (a *Loader) lint(f *File, opt Options) error {
 	var grave spec.FileErrors
 	for _, m := range slices.Concat(f.mistakes(), f.escapedSettings(), f.overriddenSettings(), f.sharedOutputs(), f.gpuMistakes(a.hasGPUs), f.containerMistakes(),
 		f.seedMistakes(), f.resumeMistakes(), f.budgetMistakes(), f.unrestoredOutputs()) {
@@ -207,7 +215,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		a.Note("%s: warning: %s", a.ErrorPosition(m.FileError), m.Message)
 	}
 	if grave != nil {
-		return nil, grave
+		return grave
 	}
 	if f.addsSeeds() != "" && f.FindSeed().IsLost {
 		a.Note("note: %s", LostSeedNote)
@@ -215,7 +223,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	if note := f.hiddenNote(); note != "" {
 		a.Note("%s", note)
 	}
-	return f, nil
+	return nil
 }
 
 // WithGoalOf returns the file for a sweep that has already started. If the file specifies no goal for its objective,
