@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"swath/internal/plural"
 )
 
 // SweepArgs returns an error unless the arguments name at least one sweep.
@@ -22,7 +24,7 @@ func ExactArgs(n int, what string) cobra.PositionalArgs {
 			return fmt.Errorf("%s needs the name of a sweep\nhint: `swath ls` lists the sweeps", cmd.CommandPath())
 		}
 		if len(args) != n {
-			return fmt.Errorf("%s takes %s, but got %s\nhint: see `swath %s`", cmd.CommandPath(), what, argumentCount(len(args)), HelpArgs(cmd))
+			return fmt.Errorf("%s takes %s, but got %s\nhint: see `swath %s`", cmd.CommandPath(), what, plural.Count(len(args), "argument"), HelpArgs(cmd))
 		}
 		return nil
 	}
@@ -71,11 +73,4 @@ func OptionalArg(what string) cobra.PositionalArgs {
 // HelpArgs returns the arguments with which swath prints the help of a command.
 func HelpArgs(cmd *cobra.Command) string {
 	return strings.TrimPrefix(cmd.CommandPath()+" --help", cmd.Root().Name()+" ")
-}
-
-func argumentCount(n int) string {
-	if n == 1 {
-		return "1 argument"
-	}
-	return fmt.Sprintf("%d arguments", n)
 }

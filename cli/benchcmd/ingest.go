@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -137,10 +138,7 @@ func (a *commands) benchIngest(ctx context.Context, opt ingestOptions) (r ingest
 	if err := load.Wait(ctx, c, sweep, r.Attempts, nil); err != nil {
 		return r, err
 	}
-	longest := time.Duration(0)
-	for _, t := range times {
-		longest = max(longest, t)
-	}
+	longest := slices.Max(times)
 	r.PointsPerSecond = round3(float64(r.Points) / longest.Seconds())
 	r.BytesPerPoint = round3(float64(used.Files["metrics.db"]) / float64(r.Points))
 	r.RSS = megabytes(used.PeakRSS)

@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -60,7 +61,7 @@ func (a *commands) dataLsCommand() *cobra.Command {
 				if e.Problem != "" {
 					there = "broken: " + e.Problem
 				}
-				fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", e.Name, there, orDash(e.Train), orDash(e.Test), console.ByteSize(e.Bytes), pathOf(e.Path), e.Description)
+				fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", e.Name, there, orDash(e.Train), orDash(e.Test), console.ByteSize(e.Bytes), cmp.Or(e.Path, "-"), e.Description)
 			}
 			return w.Flush()
 		},
@@ -72,13 +73,6 @@ func orDash(n int) string {
 		return "-"
 	}
 	return console.Thousands(int64(n))
-}
-
-func pathOf(p string) string {
-	if p == "" {
-		return "-"
-	}
-	return p
 }
 
 // dataFetchOptions are the flags of `swath data fetch`.
@@ -117,10 +111,7 @@ func (a *commands) fetch(ctx context.Context, name string, opt dataFetchOptions)
 		if !said {
 			a.Note("another process is downloading %s; waiting for it", name)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
+		pause(ctx, time.Second)
 		r, err = fetch.Fetch(ctx, name, a.Config.Data, o)
 	}
 	p.End()

@@ -241,10 +241,7 @@ func (a *commands) memberName(role sweeps.Role) string {
 		host = "unknown"
 	}
 	if role == sweeps.RoleWorker {
-		if a.Config.Name != "" {
-			return a.Config.Name
-		}
-		return host
+		return cmp.Or(a.Config.Name, host)
 	}
 	if u := home.UserName(); u != "" {
 		return u + "@" + host

@@ -186,12 +186,7 @@ func (a *commands) warnOfAdmins(ctx context.Context, addr string) {
 
 // keepRenewed keeps the worker's certificate from ending, for as long as the worker runs.
 func (a *commands) keepRenewed(ctx context.Context, cl *home.Client) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Hour):
-		}
+	for pause(ctx, time.Hour) {
 		if err := cl.KeepMember(ctx); err != nil {
 			a.Logger(a.Stderr, slog.LevelInfo).Warn("cannot renew the certificate of this worker; retrying every hour", "err", err)
 		}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -16,10 +17,7 @@ func GPUSummary(list []sweeps.GPU) string {
 	var kinds []string
 	count, busy := map[string]int{}, 0
 	for _, g := range list {
-		kind := g.Model
-		if kind == "" {
-			kind = "GPU"
-		}
+		kind := cmp.Or(g.Model, "GPU")
 		if g.Memory > 0 {
 			kind += " (" + bytesize.Format(g.Memory) + ")"
 		}

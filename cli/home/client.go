@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,8 +35,8 @@ type Client struct {
 
 // Close ends the connection, and what this process started for it.
 func (c *Client) Close() {
-	for i := len(c.closers) - 1; i >= 0; i-- {
-		c.closers[i]()
+	for _, closer := range slices.Backward(c.closers) {
+		closer()
 	}
 	c.closers = nil
 }

@@ -76,6 +76,20 @@ func (r Route) Connect(ctx context.Context, to Purpose, sweep ...string) (c *Cli
 	return c, err
 }
 
+// ConnectToSweep is [Route.Connect], and also returns the status of a sweep. It is not for ToEnd and ToWork.
+func (r Route) ConnectToSweep(ctx context.Context, to Purpose, sweep string) (*Client, *sweeps.SweepStatus, error) {
+	c, err := r.Connect(ctx, to)
+	if err != nil {
+		return nil, nil, err
+	}
+	st, err := c.Sweep(ctx, sweep)
+	if err != nil {
+		c.Close()
+		return nil, nil, err
+	}
+	return c, st, nil
+}
+
 func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client, error) {
 	if r.Coordinator != "" && !r.HomeFirst {
 		return r.dialPatiently(r.Coordinator)

@@ -201,7 +201,7 @@ func Members(dir string) (*access.Authority, error) { return access.Open(accessF
 // openAccess opens the home's authority for a coordinator that other machines can reach, and makes the identity of
 // the home's own processes.
 func openAccess(dir string) (*access.Authority, error) {
-	authority, err := access.Open(accessFolder(dir), time.Now)
+	authority, err := Members(dir)
 	if err != nil {
 		return nil, err
 	}

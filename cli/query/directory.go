@@ -3,7 +3,6 @@ package query
 import (
 	"context"
 	"os"
-	"strings"
 
 	"swath/cli/home"
 	"swath/cli/sweepfile"
@@ -22,7 +21,7 @@ func (a *Runner) NoteOtherDirectory(ctx context.Context, cl *home.Client, st *sw
 		return // it is only a hint
 	}
 	for _, sw := range all {
-		if number, is := strings.CutPrefix(sw.Name, st.Name+"-"); is && strings.Trim(number, "0123456789") == "" && sweepfile.SameDirectory(sw.WorkDir, dir) {
+		if sw.Name != st.Name && sweepfile.IsNumberedName(sw.Name, st.Name) && sweepfile.SameDirectory(sw.WorkDir, dir) {
 			a.Note("note: %s was run in %s; the latest sweep of this directory is %s", st.Name, st.WorkDir, sw.Name)
 			return
 		}

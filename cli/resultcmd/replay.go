@@ -48,15 +48,11 @@ RULE is written like early_terminate in a sweep file, or is the path of a sweep 
 }
 
 func (a *commands) replay(ctx context.Context, sweep string, opt replayOptions) error {
-	cl, err := a.Config.Connect(ctx, home.ToRead)
+	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToRead, sweep)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	st, err := cl.Sweep(ctx, sweep)
-	if err != nil {
-		return err
-	}
 	file, err := spec.Parse(st.Source, st.File)
 	if err != nil {
 		return err

@@ -251,7 +251,7 @@ func (a *commands) replaceCoordinator(ctx context.Context, process coordinatorPr
 // startCoordinator starts a coordinator with the variables of a login, or else with those of this process.
 func (a *commands) startCoordinator(ctx context.Context, s home.Start, login []string) (err error) {
 	b := a.upCoordinator()
-	if _, err := os.Stat(s.Dir); err == nil {
+	if fileio.Exists(s.Dir) {
 		b.WorkDir = s.Dir
 	}
 	command := append([]string{s.Binary.Path, "coordinator", "--home", a.Config.Home, "--json", "--hide-tokens"}, flagValues(s.Flags).args()...)

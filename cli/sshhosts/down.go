@@ -57,11 +57,7 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 		return err
 	}
 	names := hostNames(named)
-	list, err := a.hosts()
-	if err != nil {
-		return err
-	}
-	earlier, err := a.stoppedHosts()
+	list, earlier, err := a.listedAndStoppedHosts()
 	if err != nil {
 		return err
 	}

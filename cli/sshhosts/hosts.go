@@ -83,8 +83,14 @@ func (a *commands) stoppedFile(host string) string {
 	return filepath.Join(a.upDir(), fileio.Name(host)+".stopped")
 }
 
-func (a *commands) hosts() ([]upHost, error)        { return a.readHosts("*.host") }
-func (a *commands) stoppedHosts() ([]upHost, error) { return a.readHosts("*.stopped") }
+func (a *commands) hosts() ([]upHost, error) { return a.readHosts("*.host") }
+
+func (a *commands) listedAndStoppedHosts() (listed, stopped []upHost, err error) {
+	if listed, err = a.hosts(); err == nil {
+		stopped, err = a.readHosts("*.stopped")
+	}
+	return listed, stopped, err
+}
 
 func (a *commands) readHosts(pattern string) (list []upHost, err error) {
 	names, err := filepath.Glob(filepath.Join(a.upDir(), pattern))

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"swath/cli/home"
+	"swath/internal/fileio"
 	"swath/internal/plural"
 	"swath/launch"
 	"swath/sweeps"
@@ -114,8 +115,7 @@ func (m LauncherMark) file(home string) string { return filepath.Join(home, slur
 
 // IsSet reports whether a home has the mark.
 func (m LauncherMark) IsSet(home string) bool {
-	_, err := os.Stat(m.file(home))
-	return err == nil
+	return fileio.Exists(m.file(home))
 }
 
 // Set adds or removes the mark. A failure only delays a restart, or lets a job start that soon exits.

@@ -121,11 +121,7 @@ func (a *commands) upHosts(ctx context.Context, args []string, opt upOptions) er
 	if opt.remoteHome, err = cleanRemoteHome(opt.remoteHome); err != nil {
 		return err
 	}
-	known, err := a.hosts()
-	if err != nil {
-		return err
-	}
-	stopped, err := a.stoppedHosts()
+	known, stopped, err := a.listedAndStoppedHosts()
 	if err != nil {
 		return err
 	}

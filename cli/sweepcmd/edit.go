@@ -114,15 +114,11 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 			return err
 		}
 	}
-	cl, err := a.Config.Connect(ctx, home.ToTidy)
+	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToTidy, sweep)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	st, err := cl.Sweep(ctx, sweep)
-	if err != nil {
-		return err
-	}
 	before, parseErr := sweepfile.ParseRecorded(st)
 	if parseErr == nil {
 		f = f.WithGoalOf(before.Spec)
@@ -144,15 +140,11 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 
 // editRoles states roles in the sweep's own file.
 func (a *commands) editRoles(ctx context.Context, sweep string, roles []string) error {
-	cl, err := a.Config.Connect(ctx, home.ToTidy)
+	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToTidy, sweep)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	st, err := cl.Sweep(ctx, sweep)
-	if err != nil {
-		return err
-	}
 	source, err := spec.WithRoles(st.Source, roles)
 	if err != nil {
 		return err

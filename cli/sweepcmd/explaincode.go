@@ -135,7 +135,7 @@ func writeCode(root string, text sweeps.SourceText, project string, outputs swee
 	}
 	for _, pattern := range outputs { // scripts expect the directories that their project has
 		for dir := pattern; dir != "."; dir = path.Dir(dir) {
-			if info, missing := os.Stat(filepath.Join(project, dir)); missing == nil && info.IsDir() {
+			if fileio.IsDir(filepath.Join(project, dir)) {
 				err = errors.Join(err, writeBelow(root, path.Join(text.Dir, dir), nil, fs.ModeDir))
 			}
 		}

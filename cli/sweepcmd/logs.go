@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -99,10 +100,7 @@ func (p *printer) print(piece wire.LogPiece) bool {
 
 // again prints output that is read from its beginning again, but skips the part that was already printed.
 func (p *printer) again() func(wire.LogPiece) bool {
-	skip := map[string]int64{}
-	for stream, n := range p.printed {
-		skip[stream] = n
-	}
+	skip := maps.Clone(p.printed)
 	return func(piece wire.LogPiece) bool {
 		n := min(skip[piece.Stream], int64(len(piece.Data)))
 		skip[piece.Stream] -= n

@@ -60,15 +60,11 @@ func (a *commands) statusCommand() *cobra.Command {
 }
 
 func (a *commands) printSource(ctx context.Context, sweep string) error {
-	cl, err := a.Config.Connect(ctx, home.ToRead)
+	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToRead, sweep)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	st, err := cl.Sweep(ctx, sweep)
-	if err != nil {
-		return err
-	}
 	source, _ := spec.WithoutKeys(st.Source)
 	_, err = a.Stdout.Write(source)
 	return err
@@ -99,15 +95,11 @@ func (a *commands) withConnFlags(texts []string) (list []string) {
 }
 
 func (a *commands) status(ctx context.Context, sweep string) error {
-	cl, err := a.Config.Connect(ctx, home.ToRead)
+	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToRead, sweep)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	st, err := cl.Sweep(ctx, sweep)
-	if err != nil {
-		return err
-	}
 	answer := a.query.Conclude(ctx, cl, st, "")
 	why, err := a.whyIdle(ctx, cl, st)
 	if err != nil {

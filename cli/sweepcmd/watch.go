@@ -93,11 +93,7 @@ func (a *commands) connectWithin(ctx context.Context, sweep string, timeout time
 // connectToWatch returns a client that can follow the sweep, and the sweep's status.
 func (a *commands) connectToWatch(ctx context.Context, sweep string) (cl *home.Client, st *sweeps.SweepStatus, err error) {
 	a.Config.Retry(ctx, func() (again bool) {
-		if cl, err = a.Config.Connect(ctx, home.ToRead); err != nil {
-			return false
-		}
-		if st, err = cl.Sweep(ctx, sweep); err != nil {
-			cl.Close()
+		if cl, st, err = a.Config.ConnectToSweep(ctx, home.ToRead, sweep); err != nil {
 			return false
 		}
 		if !cl.Offline || st.State.Terminal() {

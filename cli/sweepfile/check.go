@@ -208,17 +208,14 @@ func (f *File) CheckData(ctx context.Context, dir string, note func(format strin
 	}
 	found := map[string]data.Set{}
 	var refused refusals
-	for i, n := f.Plan.Skip(0), 0; i < f.Plan.Size() && n < maxChecked; i, n = f.Plan.Skip(i+1), n+1 {
-		p, err := f.Plan.At(i)
-		if err != nil {
-			continue
-		}
+	for i, p := range f.firstPlanned(maxChecked) {
 		name := dataSet(t, p.Params)
 		if name == "" {
 			continue
 		}
 		set, ok := found[name]
 		if !ok {
+			var err error
 			if set, err = data.Find(ctx, name, dir); err != nil {
 				return f.Spec.ErrorAt("dataset", "%s", console.OneLine(err))
 			}

@@ -39,11 +39,9 @@ func (f *File) mistakes() (all []mistake) {
 	}
 	values := map[string][]any{} // of the parameters in some trials
 	params := sweeps.Params{}    // of all of them, because some may lack one
-	for i, n := f.Plan.Skip(0), 0; i < f.Plan.Size() && n < maxCompared; i, n = f.Plan.Skip(i+1), n+1 {
-		if p, err := f.Plan.At(i); err == nil {
-			for name, v := range f.withSeedName(p.Params) {
-				params[name], values[name] = v, append(values[name], v)
-			}
+	for _, p := range f.firstPlanned(maxCompared) {
+		for name, v := range f.withSeedName(p.Params) {
+			params[name], values[name] = v, append(values[name], v)
 		}
 	}
 	names := slices.Sorted(maps.Keys(values))

@@ -42,11 +42,7 @@ func (f *File) gpuMistakes(hasGPUs func() bool) (all []mistake) {
 
 // launcherMistake compares the number of processes that a launcher starts with the number of GPUs of a trial.
 func (f *File) launcherMistake(hasGPUs func() bool) mistake {
-	for i, n := f.Plan.Skip(0), 0; i < f.Plan.Size() && n < maxCompared; i, n = f.Plan.Skip(i+1), n+1 { // the number may be a parameter
-		planned, err := f.Plan.At(i)
-		if err != nil {
-			continue
-		}
+	for _, planned := range f.firstPlanned(maxCompared) { // the number may be a parameter
 		needs, err := f.Spec.NeedsOf(planned.Params)
 		if err != nil {
 			continue

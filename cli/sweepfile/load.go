@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"iter"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -271,6 +272,14 @@ func (f *File) chooseWorkDir() {
 	}
 }
 
+// projectPath resolves a path against the working directory, unless it is absolute.
+func (f *File) projectPath(path string) string {
+	if filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(f.WorkDir, path)
+}
+
 // modules returns the files that a module of Python may be, if the command starts one.
 func (f *File) modules() []string {
 	items := f.Spec.Task().Command
@@ -327,10 +336,7 @@ func (f *File) checkProgram() error {
 	}
 	name := argv[0]
 	if strings.ContainsRune(name, filepath.Separator) {
-		path := name
-		if !filepath.IsAbs(path) {
-			path = filepath.Join(f.WorkDir, path)
-		}
+		path := f.projectPath(name)
 		if !fileio.IsFile(path) {
 			return f.Spec.ErrorAt("command", "program %s: no such file\nhint: correct the command, or pass --no-check if only the workers have it", path)
 		}
@@ -371,6 +377,17 @@ func (f *File) first() (sweeps.Planned, error) {
 		return p, err
 	}
 	return sweeps.Planned{}, f.Spec.ErrorAt("constraints", "the constraints exclude all trials\nhint: loosen or remove one of them")
+}
+
+// firstPlanned yields the first n points of the plan with their indices, except those that are excluded or invalid.
+func (f *File) firstPlanned(n int) iter.Seq2[int64, sweeps.Planned] {
+	return func(yield func(int64, sweeps.Planned) bool) {
+		for i, seen := f.Plan.Skip(0), 0; i < f.Plan.Size() && seen < n; i, seen = f.Plan.Skip(i+1), seen+1 {
+			if p, err := f.Plan.At(i); err == nil && !yield(i, p) {
+				return
+			}
+		}
+	}
 }
 
 // maxFile bounds a sweep file, in bytes. The file is stored with the sweep's record, and sent with every trial.

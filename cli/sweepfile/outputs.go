@@ -17,23 +17,15 @@ func (f *File) sharedOutputs() (all []mistake) {
 		return nil
 	}
 	var trials []sweeps.Params
-	for i, n := f.Plan.Skip(0), 0; i < f.Plan.Size() && n < maxCompared; i, n = f.Plan.Skip(i+1), n+1 {
-		if p, err := f.Plan.At(i); err == nil {
-			trials = append(trials, p.Params)
-		}
+	for _, p := range f.firstPlanned(maxCompared) {
+		trials = append(trials, p.Params)
 	}
-	inProject := func(path string) string {
-		if filepath.IsAbs(path) {
-			return path
-		}
-		return filepath.Join(f.WorkDir, path)
-	}
-	read := func(file string) ([]byte, error) { return os.ReadFile(inProject(file)) }
+	read := func(file string) ([]byte, error) { return os.ReadFile(f.projectPath(file)) }
 	for _, o := range command.SharedOutputs(task, code.Values(f.WorkDir, task).Program, trials, read) {
 		if f.Spec.Outputs.Covers(filepath.ToSlash(filepath.Clean(o.Path))) {
 			continue
 		}
-		if entries, _ := os.ReadDir(inProject(o.Path)); o.MayBeInput && len(entries) > 0 {
+		if entries, _ := os.ReadDir(f.projectPath(o.Path)); o.MayBeInput && len(entries) > 0 {
 			continue // probably a pretrained model; the worker warns if trials write there
 		}
 		own := "${artifacts}"

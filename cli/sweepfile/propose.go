@@ -164,7 +164,7 @@ func apart(options []command.Declared) (given []string) {
 	}
 	for _, o := range options {
 		file := o.Output()
-		if st, err := os.Stat(file); file != "" && err == nil && st.IsDir() { // the program may not make it
+		if fileio.IsDir(file) { // the program may not make it
 			given = append(given, o.Parameter+"="+dir)
 		} else if file != "" {
 			given = append(given, o.Parameter+"="+dir+"/"+filepath.Base(file))

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 
 	"github.com/spf13/pflag"
 
@@ -67,10 +66,7 @@ func (f *File) ProgramDigest() string {
 		files = nil
 	}
 	for _, name := range files {
-		path := name
-		if !filepath.IsAbs(path) {
-			path = filepath.Join(f.WorkDir, path)
-		}
+		path := f.projectPath(name)
 		if digestFile(sum, name, path) {
 			found = true
 		}

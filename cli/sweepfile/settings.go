@@ -44,10 +44,9 @@ func (f *File) shapes() (list []sweeps.Params) {
 		return []sweeps.Params{first.Params}
 	}
 	seen := map[string]bool{}
-	for i, n := f.Plan.Skip(0), 0; i < f.Plan.Size() && n < maxChecked && len(list) < most; i, n = f.Plan.Skip(i+1), n+1 {
-		p, err := f.Plan.At(i)
-		if err != nil {
-			continue
+	for _, p := range f.firstPlanned(maxChecked) {
+		if len(list) == most {
+			break
 		}
 		var shape strings.Builder
 		for _, leaf := range p.Params.Leaves() {

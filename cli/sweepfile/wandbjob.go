@@ -1,7 +1,6 @@
 package sweepfile
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -36,7 +35,7 @@ func unslashed(dir, name string) string {
 			continue
 		}
 		sub := filepath.Join(dir, name[:i])
-		if st, err := os.Stat(sub); err == nil && st.IsDir() && i > 0 {
+		if i > 0 && fileio.IsDir(sub) {
 			if path := unslashed(sub, name[i+1:]); path != "" {
 				return path
 			}
