@@ -24,7 +24,7 @@ import (
 )
 
 // This file starts workers on machines that the user reaches with ssh. The command that runs on those machines is in
-// here.go, and the list of machines is in hosts.go.
+// hostcommand.go, and the list of machines is in hosts.go.
 
 // upOptions are the flags of `swath up`.
 type upOptions struct {
