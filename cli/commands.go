@@ -12,9 +12,9 @@ import (
 	"swath/cli/sweepcmd"
 )
 
-// groups are the headings of `swath --help` with their commands, in the order in which a new user needs them. The command
+// commandGroups are the headings of `swath --help` with their commands, in the order in which a new user needs them. The command
 // reference is generated with the same groups.
-var groups = []struct {
+var commandGroups = []struct {
 	title    string
 	commands []string
 }{
@@ -37,10 +37,10 @@ func init() { cobra.EnableCommandSorting = false }
 // addCommands adds all commands to root, in their groups. The last group also gets the commands that cobra adds.
 func (a *invocation) addCommands(root *cobra.Command) {
 	commands := map[string]*cobra.Command{}
-	for _, cmd := range a.commands() {
+	for _, cmd := range a.allCommands() {
 		commands[cmd.Name()] = cmd
 	}
-	for _, g := range groups {
+	for _, g := range commandGroups {
 		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title + ":"})
 		for _, name := range g.commands {
 			cmd := commands[name]
@@ -48,7 +48,7 @@ func (a *invocation) addCommands(root *cobra.Command) {
 			if acceptsSweepFile(cmd) {
 				cmd.Long = cmp.Or(cmd.Long, cmd.Short+".") + "\n\nSWEEP may be the path of a sweep file."
 			}
-			a.defaultSweepArg(cmd)
+			a.makeSweepArgOptional(cmd)
 			root.AddCommand(cmd)
 		}
 		root.SetHelpCommandGroupID(g.title)
@@ -56,7 +56,7 @@ func (a *invocation) addCommands(root *cobra.Command) {
 	}
 }
 
-func (a *invocation) commands() []*cobra.Command {
+func (a *invocation) allCommands() []*cobra.Command {
 	return slices.Concat(
 		sweepcmd.Commands(a.App), resultcmd.Commands(a.App), clustercmd.Commands(a.App),
 		[]*cobra.Command{benchcmd.Command(a.App), a.versionCommand()},

@@ -13,7 +13,7 @@ import (
 func TestSynonyms(t *testing.T) {
 	t.Parallel()
 	names := map[string]bool{}
-	for _, cmd := range newInvocation(nil, io.Discard, io.Discard).root().Commands() {
+	for _, cmd := range newInvocation(nil, io.Discard, io.Discard).rootCommand().Commands() {
 		names[cmd.Name()] = true
 	}
 	for word, means := range commandSynonyms {
@@ -30,8 +30,8 @@ func TestSynonyms(t *testing.T) {
 
 func TestEveryCommandHasAGroup(t *testing.T) {
 	a := newInvocation(nil, io.Discard, io.Discard)
-	root := a.root()
-	for _, cmd := range a.commands() {
+	root := a.rootCommand()
+	for _, cmd := range a.allCommands() {
 		if found, _, _ := root.Find([]string{cmd.Name()}); found == root {
 			t.Errorf("add the command %s to groups", cmd.Name())
 		}
@@ -56,5 +56,5 @@ func TestWrongNumberOfArguments(t *testing.T) {
 			visit(cmd)
 		}
 	}
-	visit(newInvocation(nil, io.Discard, io.Discard).root())
+	visit(newInvocation(nil, io.Discard, io.Discard).rootCommand())
 }

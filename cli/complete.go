@@ -17,25 +17,25 @@ import (
 	"swath/results"
 )
 
-// completing bounds the time that a user waits after pressing the tab key.
-const completing = 3 * time.Second
+// completionTimeout bounds the time that a user waits after pressing the tab key.
+const completionTimeout = 3 * time.Second
 
-// completions registers completions for the arguments of all commands, by the words in their usage, and for the values of
+// registerCompletions registers completions for the arguments of all commands, by the words in their usage, and for the values of
 // flags. The names come from the coordinator or the home that the command itself would ask.
-func (a *invocation) completions(cmd *cobra.Command) {
+func (a *invocation) registerCompletions(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
-		a.completions(sub)
+		a.registerCompletions(sub)
 	}
 	if cmd.HasParent() && cmd.ValidArgsFunction == nil {
 		_, args, _ := strings.Cut(cmd.Use, " ")
-		cmd.ValidArgsFunction = a.argument(args)
+		cmd.ValidArgsFunction = a.argumentCompleter(args)
 	}
 	for flag, complete := range map[string]cobra.CompletionFunc{
 		"format":  app.CompleteWith(results.Formats()),
-		"metric":  a.inSweep(func(f *results.Fields, _ []results.Row) []string { return f.Metrics() }),
-		"trial":   a.inSweep(func(_ *results.Fields, rows []results.Row) []string { return indicesOf(rows) }),
-		"columns": a.names, "x": a.names, "sort": a.names, "where": a.inExpression, "group-by": a.names, "pivot": a.names,
-		"agg": a.aggregates,
+		"metric":  a.sweepValueCompleter(func(f *results.Fields, _ []results.Row) []string { return f.Metrics() }),
+		"trial":   a.sweepValueCompleter(func(_ *results.Fields, rows []results.Row) []string { return indicesOf(rows) }),
+		"columns": a.completeColumnName, "x": a.completeColumnName, "sort": a.completeColumnName, "where": a.completeNameInExpression, "group-by": a.completeColumnName, "pivot": a.completeColumnName,
+		"agg": a.completeAggregate,
 	} {
 		if cmd.LocalNonPersistentFlags().Lookup(flag) != nil {
 			_ = cmd.RegisterFlagCompletionFunc(flag, complete) // it fails for a flag that is not there
@@ -43,8 +43,8 @@ func (a *invocation) completions(cmd *cobra.Command) {
 	}
 }
 
-// argument completes the arguments that a usage names.
-func (a *invocation) argument(usage string) cobra.CompletionFunc {
+// argumentCompleter completes the arguments that a usage names.
+func (a *invocation) argumentCompleter(usage string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		words := argumentWords.FindAllString(usage, -1)
 		if strings.Contains(usage, "...") {
@@ -55,25 +55,25 @@ func (a *invocation) argument(usage string) cobra.CompletionFunc {
 		}
 		switch words[len(args)] {
 		case "SWEEP":
-			return a.offer(cmd, a.sweepNames), cobra.ShellCompDirectiveNoFileComp
+			return a.fetchCompletions(cmd, a.sweepNames), cobra.ShellCompDirectiveNoFileComp
 		case "TRIAL":
 			if sweep, _, in := strings.Cut(typed, "/"); in {
-				return a.offer(cmd, func(ctx context.Context, cl *home.Client) (list []string) {
-					_, rows := a.beginning(ctx, cl, sweep)
+				return a.fetchCompletions(cmd, func(ctx context.Context, cl *home.Client) (list []string) {
+					_, rows := a.firstTrials(ctx, cl, sweep)
 					for _, i := range indicesOf(rows) {
 						list = append(list, sweep+"/"+i)
 					}
 					return list
 				}), cobra.ShellCompDirectiveNoFileComp
 			}
-			return a.offer(cmd, func(ctx context.Context, cl *home.Client) (list []string) {
+			return a.fetchCompletions(cmd, func(ctx context.Context, cl *home.Client) (list []string) {
 				for _, name := range a.sweepNames(ctx, cl) {
 					list = append(list, name+"/")
 				}
 				return list
 			}), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		case "WORKER":
-			return a.offer(cmd, func(ctx context.Context, cl *home.Client) (list []string) {
+			return a.fetchCompletions(cmd, func(ctx context.Context, cl *home.Client) (list []string) {
 				workers, _ := cl.Workers(ctx)
 				for _, w := range workers {
 					list = append(list, w.Name)
@@ -94,15 +94,15 @@ func (a *invocation) argument(usage string) cobra.CompletionFunc {
 // argumentWords are the arguments in a usage.
 var argumentWords = regexp.MustCompile(`[A-Z]+`)
 
-// offer asks the coordinator or home for names. Errors are dropped here: the command hits them again and reports them.
-func (a *invocation) offer(cmd *cobra.Command, ask func(context.Context, *home.Client) []string) []cobra.Completion {
+// fetchCompletions asks the coordinator or home for names. Errors are dropped here: the command hits them again and reports them.
+func (a *invocation) fetchCompletions(cmd *cobra.Command, ask func(context.Context, *home.Client) []string) []cobra.Completion {
 	cfg, err := config.Read(cmd.Flags())
 	if err != nil {
 		return nil
 	}
 	a.Config = cfg
 	a.Config.Unattended = true
-	ctx, cancel := context.WithTimeout(home.WithoutRetry(cmd.Context()), completing)
+	ctx, cancel := context.WithTimeout(home.WithoutRetry(cmd.Context()), completionTimeout)
 	defer cancel()
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
@@ -120,8 +120,8 @@ func (a *invocation) sweepNames(ctx context.Context, cl *home.Client) (names []s
 	return names
 }
 
-// beginning are the first trials of a sweep, and the names that they have.
-func (a *invocation) beginning(ctx context.Context, cl *home.Client, sweep string) (fields results.Fields, rows []results.Row) {
+// firstTrials are the first trials of a sweep, and the names that they have.
+func (a *invocation) firstTrials(ctx context.Context, cl *home.Client, sweep string) (fields results.Fields, rows []results.Row) {
 	_, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Sort: "index", Limit: 200}, "", "")
 	if err != nil {
 		return fields, nil
@@ -129,57 +129,57 @@ func (a *invocation) beginning(ctx context.Context, cl *home.Client, sweep strin
 	return found.Fields, found.Rows
 }
 
-// inSweep completes a flag's value with something of the sweep that the line names.
-func (a *invocation) inSweep(choose func(*results.Fields, []results.Row) []string) cobra.CompletionFunc {
+// sweepValueCompleter completes a flag's value with something of the sweep that the line names.
+func (a *invocation) sweepValueCompleter(choose func(*results.Fields, []results.Row) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		if len(args) == 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return a.offer(cmd, func(ctx context.Context, cl *home.Client) []string {
-			fields, rows := a.beginning(ctx, cl, args[0])
+		return a.fetchCompletions(cmd, func(ctx context.Context, cl *home.Client) []string {
+			fields, rows := a.firstTrials(ctx, cl, args[0])
 			return choose(&fields, rows)
 		}), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
-// names completes the last of the names in a list of columns or a sort key.
-func (a *invocation) names(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return a.lastOf((*results.Fields).Names, cmd, args, typed)
+// completeColumnName completes the last of the names in a list of columns or a sort key.
+func (a *invocation) completeColumnName(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return a.completeLastName((*results.Fields).Names, cmd, args, typed)
 }
 
-// inExpression completes the last name in an expression.
-func (a *invocation) inExpression(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return a.lastOf((*results.Fields).Spelled, cmd, args, typed)
+// completeNameInExpression completes the last name in an expression.
+func (a *invocation) completeNameInExpression(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return a.completeLastName((*results.Fields).Spelled, cmd, args, typed)
 }
 
-func (a *invocation) lastOf(names func(*results.Fields) []string, cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	before := typed[:len(typed)-len(lastName().FindString(typed))]
-	list, directive := a.inSweep(func(f *results.Fields, _ []results.Row) []string { return names(f) })(cmd, args, typed)
+func (a *invocation) completeLastName(names func(*results.Fields) []string, cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	before := typed[:len(typed)-len(trailingName().FindString(typed))]
+	list, directive := a.sweepValueCompleter(func(f *results.Fields, _ []results.Row) []string { return names(f) })(cmd, args, typed)
 	for i, name := range list {
 		list[i] = before + name
 	}
 	return list, directive | cobra.ShellCompDirectiveNoSpace
 }
 
-// aggregates completes the value of --agg: first a function, then the name in its parentheses.
-func (a *invocation) aggregates(cmd *cobra.Command, args []string, typed string) (list []cobra.Completion, directive cobra.ShellCompDirective) {
+// completeAggregate completes the value of --agg: first a function, then the name in its parentheses.
+func (a *invocation) completeAggregate(cmd *cobra.Command, args []string, typed string) (list []cobra.Completion, directive cobra.ShellCompDirective) {
 	last := typed[strings.LastIndexByte(typed, ',')+1:]
 	if strings.Contains(last, "(") && !strings.Contains(last, ")") {
-		list, directive = a.names(cmd, args, typed)
+		list, directive = a.completeColumnName(cmd, args, typed)
 		for i := range list {
 			list[i] += ")"
 		}
 		return list, directive
 	}
-	before := typed[:len(typed)-len(lastName().FindString(typed))]
+	before := typed[:len(typed)-len(trailingName().FindString(typed))]
 	for _, name := range results.Aggregates() {
 		list = append(list, before+name+"(")
 	}
 	return list, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 }
 
-// lastName is the name at the end of what was typed.
-var lastName = lazyregexp.New(`[\pL\pN_./]*$`)
+// trailingName is the name at the end of what was typed.
+var trailingName = lazyregexp.New(`[\pL\pN_./]*$`)
 
 func indicesOf(rows []results.Row) (list []string) {
 	for _, r := range rows {

@@ -84,7 +84,7 @@ func TestQueriesFetchStatusAndCatalogOnce(t *testing.T) {
 		var out bytes.Buffer
 		a := newInvocation(strings.NewReader(""), &out, io.Discard)
 		a.Stdout = console.NewFakeTerminal(&out, 200, 50) // a terminal also gets the summary
-		root := a.root()
+		root := a.rootCommand()
 		root.SetArgs(append(args, "--home", home, "--coordinator", server.Listener.Addr().String()))
 		if err := root.ExecuteContext(t.Context()); err != nil {
 			t.Errorf("%v: %v", args, err)

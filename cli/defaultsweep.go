@@ -18,12 +18,12 @@ import (
 	"swath/sweeps/command"
 )
 
-// readers are the commands that only read a sweep.
-var readers = []string{"results", "best", "status", "watch", "importance", "artifacts", "checkpoints", "series", "export", "plot", "replay"}
+// readOnlyCommands are the commands that only read a sweep.
+var readOnlyCommands = []string{"results", "best", "status", "watch", "importance", "artifacts", "checkpoints", "series", "export", "plot", "replay"}
 
-// defaultSweepArg lets a command that only reads a sweep omit its name, which then defaults to the latest sweep of this directory.
-func (a *invocation) defaultSweepArg(command *cobra.Command) {
-	if !slices.Contains(readers, command.Name()) {
+// makeSweepArgOptional lets a command that only reads a sweep omit its name, which then defaults to the latest sweep of this directory.
+func (a *invocation) makeSweepArgOptional(command *cobra.Command) {
+	if !slices.Contains(readOnlyCommands, command.Name()) {
 		return
 	}
 	command.Long += " It defaults to the latest sweep of the current directory, on this machine or on the coordinator of the last login."
@@ -36,7 +36,7 @@ func (a *invocation) defaultSweepArg(command *cobra.Command) {
 	}
 	command.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 && check(cmd, args) != nil { // else the command has a flag that names sweeps
-			name, err := a.lastHere(cmd.Context())
+			name, err := a.latestSweepOfWorkDir(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -52,30 +52,30 @@ func (a *invocation) defaultSweepArg(command *cobra.Command) {
 	}
 }
 
-// namesSubject reports whether a command's first argument is a sweep or a trial.
-func namesSubject(cmd *cobra.Command) bool {
+// takesSweepOrTrial reports whether a command's first argument is a sweep or a trial.
+func takesSweepOrTrial(cmd *cobra.Command) bool {
 	word := argumentWords.FindString(cmd.Use)
 	return word == "SWEEP" || word == "TRIAL"
 }
 
-// lastHere returns the name of the last sweep that was run in this directory.
-func (a *invocation) lastHere(ctx context.Context) (string, error) {
+// latestSweepOfWorkDir returns the name of the last sweep that was run in this directory.
+func (a *invocation) latestSweepOfWorkDir(ctx context.Context) (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", err
 	}
-	return a.findLatest(ctx, "this directory", func(sw *sweeps.Sweep, user string) bool {
+	return a.findLatestSweep(ctx, "this directory", func(sw *sweeps.Sweep, user string) bool {
 		isOwn := user == "" || sw.By == "" || sw.By == user // others may have a directory of the same name on their machines
-		return isOwn && ranIn(sw, dir)
+		return isOwn && belongsToDirectory(sw, dir)
 	})
 }
 
 // sweepFilter selects sweeps. user is the caller's name at the coordinator of the last login, and is otherwise empty.
 type sweepFilter func(sw *sweeps.Sweep, user string) bool
 
-// findLatest returns the name of the latest matching sweep, and prints it with its origin, which is a directory or a file. After a login,
+// findLatestSweep returns the name of the latest matching sweep, and prints it with its origin, which is a directory or a file. After a login,
 // the sweep may be at that coordinator. From then on, the command asks only the place that has the sweep.
-func (a *invocation) findLatest(ctx context.Context, origin string, matches sweepFilter) (string, error) {
+func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches sweepFilter) (string, error) {
 	first, overSSH := a.Config.Route, a.Config.SSHLogin() != "" && a.Config.Coordinator == ""
 	if overSSH && home.Exists(a.Config.Home) {
 		first = first.Only(false)
@@ -89,37 +89,37 @@ func (a *invocation) findLatest(ctx context.Context, origin string, matches swee
 	if err != nil {
 		return "", err
 	}
-	last := lastOf(all, matches, "")
+	last := latestMatchingSweep(all, matches, "")
 	login := a.Config.Login()
 	place := ""
 	atLogin := login != "" && cl.Addr == login
 	if !atLogin {
-		var lab *home.Client
+		var remote *home.Client
 		if overSSH {
-			if lab, err = a.Config.Connect(ctx, home.ToReadHome); err != nil {
+			if remote, err = a.Config.Connect(ctx, home.ToReadHome); err != nil {
 				return "", err
 			}
 		} else if a.Config.Coordinator == "" {
-			if lab, err = a.Config.AtLogin(ctx, home.ShortWait); err != nil {
+			if remote, err = a.Config.AtLogin(ctx, home.ShortWait); err != nil {
 				a.Warn("%s", console.OneLine(err))
 			}
 		}
-		if lab != nil {
-			defer lab.Close()
-			there, err := lab.Sweeps(ctx)
+		if remote != nil {
+			defer remote.Close()
+			remoteSweeps, err := remote.Sweeps(ctx)
 			if err != nil {
 				return "", err
 			}
 			place = ", in the home " + a.Config.Home
-			if last != nil && cl.Offline && slices.ContainsFunc(there, func(sw *sweeps.SweepStatus) bool { return sw.ID == last.ID }) {
+			if last != nil && cl.Offline && slices.ContainsFunc(remoteSweeps, func(sw *sweeps.SweepStatus) bool { return sw.ID == last.ID }) {
 				atLogin, place = true, ", at the coordinator "+login // it was restored there, so the home has an old copy
 			}
-			if sw := lastOf(there, matches, lab.User()); sw != nil && (last == nil || sw.Created.After(last.Created)) {
+			if sw := latestMatchingSweep(remoteSweeps, matches, remote.User()); sw != nil && (last == nil || sw.Created.After(last.Created)) {
 				last = sw
 				atLogin = true
 				place = ", at the coordinator " + login
 			}
-			all = append(all, there...)
+			all = append(all, remoteSweeps...)
 		}
 	}
 	if last != nil {
@@ -143,8 +143,8 @@ func (a *invocation) findLatest(ctx context.Context, origin string, matches swee
 	return "", fmt.Errorf("%w: no sweep was started from %s; the latest one is %s, from %s\nhint: `swath ls` lists the sweeps", sweeps.ErrNotFound, origin, all[0].Name, all[0].WorkDir)
 }
 
-// lastOf returns the latest matching sweep; nil if there is none.
-func lastOf(all []*sweeps.SweepStatus, matches sweepFilter, user string) *sweeps.SweepStatus {
+// latestMatchingSweep returns the latest matching sweep; nil if there is none.
+func latestMatchingSweep(all []*sweeps.SweepStatus, matches sweepFilter, user string) *sweeps.SweepStatus {
 	for _, sw := range all { // the latest first
 		if matches(sw.Sweep, user) {
 			return sw
@@ -153,9 +153,9 @@ func lastOf(all []*sweeps.SweepStatus, matches sweepFilter, user string) *sweeps
 	return nil
 }
 
-// ranIn reports whether a sweep belongs to a directory: its trials run there, or it was started there. The record of a sweep whose
+// belongsToDirectory reports whether a sweep belongs to a directory: its trials run there, or it was started there. The record of a sweep whose
 // trials run beside its file has only the file's path as it was typed.
-func ranIn(sw *sweeps.Sweep, dir string) bool {
+func belongsToDirectory(sw *sweeps.Sweep, dir string) bool {
 	if sweepfile.SameDirectory(sw.WorkDir, dir) {
 		return true
 	}

@@ -23,7 +23,7 @@ func TestASweepBelongsToTheDirectoryWhereItWasStarted(t *testing.T) {
 		typed, dir string
 		want       bool
 	}{{"examples/sweep.yaml", root, true}, {"examples/sweep.yaml", sub, true}, {"examples/sweep.yaml", t.TempDir(), false}, {"sweep.yaml", root, false}} {
-		if got := ranIn(&sweeps.Sweep{File: c.typed, WorkDir: sub}, c.dir); got != c.want {
+		if got := belongsToDirectory(&sweeps.Sweep{File: c.typed, WorkDir: sub}, c.dir); got != c.want {
 			t.Errorf("the sweep of %s belongs to %s: %t", c.typed, c.dir, got)
 		}
 	}

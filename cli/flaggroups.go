@@ -68,7 +68,7 @@ func flagGroups(cmd *cobra.Command) (groups []flagGroup) {
 		}
 	}
 	var ofWorker []*pflag.Flag
-	if namesSubject(cmd) { // its own flags matter more than where it runs trials
+	if takesSweepOrTrial(cmd) { // its own flags matter more than where it runs trials
 		ofWorker = take([]string{"slots", "gpus", "listen", "data"})
 	}
 	common := take(commonFlags)

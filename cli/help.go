@@ -28,7 +28,7 @@ func (a *invocation) helpCommand() *cobra.Command {
   swath help all`,
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, _ string) (names []cobra.Completion, _ cobra.ShellCompDirective) {
 			if parent, rest, err := cmd.Root().Find(args); err == nil && len(rest) == 0 {
-				names = namesOf(visible(parent, ""))
+				names = commandNames(visibleSubcommands(parent, ""))
 			}
 			if len(args) == 0 {
 				names = slices.Concat(names, topicNames(), []string{"all"})
@@ -44,11 +44,11 @@ func (a *invocation) helpCommand() *cobra.Command {
 				target.InitDefaultHelpFlag() // as for --help, so that both print the same
 				return target.Help()
 			case name == "all":
-				return a.printHelp(func(h helpPage) { h.all(root) })
+				return a.printHelp(func(h helpPage) { h.writeAllCommands(root) })
 			case isTopic:
-				return a.printHelp(func(h helpPage) { h.topic(root, t) })
+				return a.printHelp(func(h helpPage) { h.writeTopic(root, t) })
 			}
-			return unknownCommand(root, strings.Join(args, " "))
+			return unknownCommandError(root, strings.Join(args, " "))
 		},
 	}
 }
@@ -57,9 +57,9 @@ func (a *invocation) helpCommand() *cobra.Command {
 func (a *invocation) showHelp(cmd *cobra.Command, _ []string) {
 	_ = a.printHelp(func(h helpPage) { // cobra's help functions cannot fail
 		if cmd.HasParent() {
-			h.command(cmd)
+			h.writeCommand(cmd)
 		} else {
-			h.overview(cmd)
+			h.writeOverview(cmd)
 		}
 	})
 }
@@ -82,108 +82,110 @@ type helpPage struct {
 	width int
 }
 
-func (h helpPage) text(text string) { h.WriteString(wrapped(text, h.width)) }
+func (h helpPage) writeText(text string) { h.WriteString(wrapParagraphs(text, h.width)) }
 
-// section starts a section with a blank line and a title.
-func (h helpPage) section(title string) { h.WriteString("\n" + wrapped(title+":", h.width)) }
+// startSection starts a section with a blank line and a title.
+func (h helpPage) startSection(title string) {
+	h.WriteString("\n" + wrapParagraphs(title+":", h.width))
+}
 
-// row writes a name in a column of the given width, and a text that wraps next to it.
-func (h helpPage) row(column int, name, text string) {
-	for line := range strings.Lines(wrapped(text, h.width-column-2)) {
+// writeRow writes a name in a column of the given width, and a text that wraps next to it.
+func (h helpPage) writeRow(column int, name, text string) {
+	for line := range strings.Lines(wrapParagraphs(text, h.width-column-2)) {
 		fmt.Fprintf(h, "  %-*s%s", column, name, line)
 		name = ""
 	}
 }
 
-func (h helpPage) describe(column int, commands []*cobra.Command) {
+func (h helpPage) writeCommandList(column int, commands []*cobra.Command) {
 	for _, cmd := range commands {
-		h.row(column, cmd.Name(), cmd.Short)
+		h.writeRow(column, cmd.Name(), cmd.Short)
 	}
 }
 
-func (h helpPage) flags(title string, flags *pflag.FlagSet) {
-	h.section(title)
+func (h helpPage) writeFlags(title string, flags *pflag.FlagSet) {
+	h.startSection(title)
 	h.WriteString(flags.FlagUsagesWrapped(h.width))
 }
 
-func (h helpPage) intro(root *cobra.Command) {
-	h.text(root.Short + ".")
+func (h helpPage) writeIntro(root *cobra.Command) {
+	h.writeText(root.Short + ".")
 	h.WriteString("\nUsage: swath COMMAND [flags]\n")
 }
 
-func (h helpPage) overview(root *cobra.Command) {
+func (h helpPage) writeOverview(root *cobra.Command) {
 	const column = 10
-	h.intro(root)
-	for _, g := range groups[:describedGroups] {
-		h.section(g.title)
-		h.describe(column, visible(root, g.title))
+	h.writeIntro(root)
+	for _, g := range commandGroups[:describedGroups] {
+		h.startSection(g.title)
+		h.writeCommandList(column, visibleSubcommands(root, g.title))
 	}
-	h.section("More commands (described in `swath help all`)")
-	for _, g := range groups[describedGroups:] {
-		h.row(column, g.title, strings.Join(namesOf(visible(root, g.title)), " "))
+	h.startSection("More commands (described in `swath help all`)")
+	for _, g := range commandGroups[describedGroups:] {
+		h.writeRow(column, g.title, strings.Join(commandNames(visibleSubcommands(root, g.title)), " "))
 	}
-	h.section("Help topics (`swath help TOPIC`)")
-	h.row(0, "", strings.Join(topicNames(), " "))
+	h.startSection("Help topics (`swath help TOPIC`)")
+	h.writeRow(0, "", strings.Join(topicNames(), " "))
 	h.WriteString("\nTry it: swath run @quickstart\n")
 }
 
-func (h helpPage) all(root *cobra.Command) {
+func (h helpPage) writeAllCommands(root *cobra.Command) {
 	const column = 13
-	h.intro(root)
-	for _, g := range groups {
-		h.section(g.title)
-		h.describe(column, visible(root, g.title))
+	h.writeIntro(root)
+	for _, g := range commandGroups {
+		h.startSection(g.title)
+		h.writeCommandList(column, visibleSubcommands(root, g.title))
 	}
-	h.section("Help topics")
+	h.startSection("Help topics")
 	for _, t := range topics {
-		h.row(column+3, t.name, t.summary)
+		h.writeRow(column+3, t.name, t.summary)
 	}
-	h.flags("Global flags", root.PersistentFlags())
+	h.writeFlags("Global flags", root.PersistentFlags())
 }
 
-func (h helpPage) topic(root *cobra.Command, t topic) {
-	h.text(t.text())
+func (h helpPage) writeTopic(root *cobra.Command, t topic) {
+	h.writeText(t.text())
 	if t.name == "environment" {
-		h.flags("Global flags", root.PersistentFlags())
+		h.writeFlags("Global flags", root.PersistentFlags())
 	}
 }
 
-func (h helpPage) command(cmd *cobra.Command) {
-	h.text(cmp.Or(cmd.Long, cmd.Short+"."))
-	h.text("\nUsage: " + cmd.UseLine())
+func (h helpPage) writeCommand(cmd *cobra.Command) {
+	h.writeText(cmp.Or(cmd.Long, cmd.Short+"."))
+	h.writeText("\nUsage: " + cmd.UseLine())
 	if len(cmd.Aliases) > 0 {
 		h.WriteString("Aliases: " + strings.Join(cmd.Aliases, ", ") + "\n")
 	}
-	if sub := visible(cmd, ""); len(sub) > 0 {
-		h.section("Commands")
-		h.describe(13, sub)
+	if sub := visibleSubcommands(cmd, ""); len(sub) > 0 {
+		h.startSection("Commands")
+		h.writeCommandList(13, sub)
 	}
 	if cmd.Example != "" {
-		h.section("Examples")
+		h.startSection("Examples")
 		h.WriteString(cmd.Example + "\n") // not wrapped, so that each can be pasted
 	}
 	for _, g := range flagGroups(cmd) {
-		h.flags(g.title, g.flags)
+		h.writeFlags(g.title, g.flags)
 	}
 	var global []string
 	cmd.InheritedFlags().VisitAll(func(f *pflag.Flag) { global = append(global, "--"+f.Name) })
-	h.text("\nGlobal flags: " + strings.Join(global, " ") + " (see `swath help environment`)")
+	h.writeText("\nGlobal flags: " + strings.Join(global, " ") + " (see `swath help environment`)")
 }
 
-// visible returns the subcommands that are not hidden. A group that is not empty selects those of that group.
-func visible(cmd *cobra.Command, group string) []*cobra.Command {
+// visibleSubcommands returns the subcommands that are not hidden. A group that is not empty selects those of that group.
+func visibleSubcommands(cmd *cobra.Command, group string) []*cobra.Command {
 	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.Hidden || (group != "" && c.GroupID != group) })
 }
 
-func namesOf(commands []*cobra.Command) (names []string) {
+func commandNames(commands []*cobra.Command) (names []string) {
 	for _, cmd := range commands {
 		names = append(names, cmd.Name())
 	}
 	return names
 }
 
-// wrapped fills the paragraphs of a text to a width, and ends it with one newline. Indented lines are unchanged.
-func wrapped(text string, width int) string {
+// wrapParagraphs fills the paragraphs of a text to a width, and ends it with one newline. Indented lines are unchanged.
+func wrapParagraphs(text string, width int) string {
 	var b strings.Builder
 	at := 0 // the width of the line so far, 0 if no paragraph is open
 	for _, line := range strings.Split(strings.TrimRight(text, "\n"), "\n") {

@@ -21,7 +21,7 @@ func help(t *testing.T, args ...string) string {
 	var out bytes.Buffer
 	a := newInvocation(strings.NewReader(""), &out, &out)
 	a.Stdout = console.NewFakeTerminal(a.Stdout, 80, 24)
-	if code := a.execute(t.Context(), a.root(), append([]string{"help"}, args...)); code != app.ExitOK {
+	if code := a.execute(t.Context(), a.rootCommand(), append([]string{"help"}, args...)); code != app.ExitOK {
 		t.Errorf("swath help %s: exit code %d\n%s", strings.Join(args, " "), code, &out)
 	}
 	return out.String()
@@ -29,7 +29,7 @@ func help(t *testing.T, args ...string) string {
 
 // allCommands returns the visible commands below cmd, at any depth.
 func allCommands(cmd *cobra.Command) (list []*cobra.Command) {
-	for _, sub := range visible(cmd, "") {
+	for _, sub := range visibleSubcommands(cmd, "") {
 		list = append(append(list, sub), allCommands(sub)...)
 	}
 	return list
@@ -68,7 +68,7 @@ func TestHelpTiers(t *testing.T) {
 		t.Errorf("the overview has %d lines:\n%s", n, overview)
 	}
 	described := 0
-	for _, cmd := range visible(fullRoot(), "") {
+	for _, cmd := range visibleSubcommands(fullRoot(), "") {
 		if !slices.Contains(strings.Fields(overview), cmd.Name()) {
 			t.Errorf("the overview does not name %s", cmd.Name())
 		}
@@ -168,7 +168,7 @@ func parseCommand(line string) error {
 		return err
 	}
 	if cmd == root {
-		return unknownCommand(root, words[0])
+		return unknownCommandError(root, words[0])
 	}
 	cmd.InitDefaultHelpFlag()
 	for _, word := range rest {

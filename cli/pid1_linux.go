@@ -16,7 +16,7 @@ import (
 // runAsInit runs the program in a child if this process is the first one of a container, and returns the exit code. The kernel makes the first
 // process the parent of all whose parents have ended. If nobody waits for them, they stay as zombies, until the container may start no more processes.
 // The program itself cannot wait for any child, because it would miss the ends of its own.
-func runAsInit() (code int, is bool) {
+func runAsInit() (code int, isInit bool) {
 	if os.Getpid() != 1 {
 		return 0, false
 	}

@@ -3,4 +3,4 @@
 package cli
 
 // runAsInit has nothing to do where there are no containers.
-func runAsInit() (code int, is bool) { return 0, false }
+func runAsInit() (code int, isInit bool) { return 0, false }

@@ -116,7 +116,7 @@ func dedent(text, indent string) string {
 }
 
 func fullRoot() *cobra.Command {
-	root := newInvocation(nil, io.Discard, io.Discard).root()
+	root := newInvocation(nil, io.Discard, io.Discard).rootCommand()
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	return root

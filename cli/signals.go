@@ -14,10 +14,10 @@ const repeatWindow = time.Second
 
 // watchSignals returns a context that is cancelled by the first signal that asks swath to shut down: SIGINT, SIGTERM, a
 // scheduler's early warning (SIGUSR1 or SIGUSR2) and, unless nohup ignores it, SIGHUP. A later signal may end the process
-// immediately; see shutdown.forcedBy. Call stop at the end.
+// immediately; see shutdown.mustExitAfter. Call stop at the end.
 func watchSignals(holdsTrials func() bool) (ctx context.Context, stop context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.Background())
-	wanted := append([]os.Signal{os.Interrupt, syscall.SIGTERM}, early...)
+	wanted := append([]os.Signal{os.Interrupt, syscall.SIGTERM}, jobEndSignals...)
 	if !signal.Ignored(syscall.SIGHUP) {
 		wanted = append(wanted, syscall.SIGHUP)
 	}
@@ -27,12 +27,12 @@ func watchSignals(holdsTrials func() bool) (ctx context.Context, stop context.Ca
 	ended := make(chan struct{})
 	go func() {
 		defer signal.Stop(c)
-		s := shutdown{holdsTrials: holdsTrials, inTerminal: inTerminal}
+		s := shutdownPolicy{holdsTrials: holdsTrials, inTerminal: isInTerminalForeground}
 		for {
 			select {
 			case sig := <-c:
 				cancel()
-				if s.forcedBy(sig, time.Now()) {
+				if s.mustExitAfter(sig, time.Now()) {
 					number, _ := sig.(syscall.Signal)
 					os.Exit(128 + int(number)) // as shells report a process that the signal killed
 				}
@@ -47,18 +47,18 @@ func watchSignals(holdsTrials func() bool) (ctx context.Context, stop context.Ca
 	}
 }
 
-// shutdown decides whether a signal cuts a graceful shutdown short.
-type shutdown struct {
+// shutdownPolicy decides whether a signal cuts a graceful shutdown short.
+type shutdownPolicy struct {
 	holdsTrials, inTerminal     func() bool
 	firstSignal, firstInterrupt time.Time
 }
 
-// forcedBy records a signal, and reports whether the process must exit immediately.
+// mustExitAfter records a signal, and reports whether the process must exit immediately.
 //
 // Schedulers signal a job several times: LSF sends SIGINT and then SIGTERM, and Slurm repeats SIGTERM at the time limit. Exiting
 // then would lose the checkpoints that trials are still saving, so only a user's second Ctrl-C ends a process that holds trials.
 // Any other process has nothing to lose, and may be blocked in a call that ignores its context.
-func (s *shutdown) forcedBy(sig os.Signal, now time.Time) bool {
+func (s *shutdownPolicy) mustExitAfter(sig os.Signal, now time.Time) bool {
 	if s.firstSignal.IsZero() {
 		s.firstSignal = now
 	}
@@ -68,5 +68,5 @@ func (s *shutdown) forcedBy(sig os.Signal, now time.Time) bool {
 	if s.holdsTrials() {
 		return sig == os.Interrupt && now.Sub(s.firstInterrupt) >= repeatWindow && s.inTerminal()
 	}
-	return !slices.Contains(early, sig) && now.Sub(s.firstSignal) >= repeatWindow
+	return !slices.Contains(jobEndSignals, sig) && now.Sub(s.firstSignal) >= repeatWindow
 }

@@ -9,12 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// early are the signals with which schedulers announce the end of a job.
-var early = []os.Signal{syscall.SIGUSR1, syscall.SIGUSR2}
+// jobEndSignals are the signals with which schedulers announce the end of a job.
+var jobEndSignals = []os.Signal{syscall.SIGUSR1, syscall.SIGUSR2}
 
-// inTerminal reports whether Ctrl-C can reach this process, which requires it to be in the foreground of its controlling
+// isInTerminalForeground reports whether Ctrl-C can reach this process, which requires it to be in the foreground of its controlling
 // terminal. The standard streams do not tell, because they may be redirected.
-func inTerminal() bool {
+func isInTerminalForeground() bool {
 	tty, err := unix.Open("/dev/tty", unix.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return false

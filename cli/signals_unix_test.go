@@ -28,10 +28,10 @@ func TestSignalsThatForceAnExit(t *testing.T) {
 		{"no trials, timeout", false, false, signals{term, term}, time.Millisecond, false},
 		{"no trials, warnings", false, false, signals{warning, warning}, time.Minute, false},
 	} {
-		s := shutdown{holdsTrials: func() bool { return test.trials }, inTerminal: func() bool { return test.terminal }}
+		s := shutdownPolicy{holdsTrials: func() bool { return test.trials }, inTerminal: func() bool { return test.terminal }}
 		now := time.Unix(1, 0)
 		for i, sig := range test.signals {
-			if got, want := s.forcedBy(sig, now), test.forced && i == len(test.signals)-1; got != want {
+			if got, want := s.mustExitAfter(sig, now), test.forced && i == len(test.signals)-1; got != want {
 				t.Errorf("%s: signal %d (%v) forces an exit: %t, want %t", test.name, i+1, sig, got, want)
 			}
 			now = now.Add(test.apart)

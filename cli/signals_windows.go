@@ -6,11 +6,11 @@ import (
 	"strconv"
 )
 
-// early is empty: the system has no such signals.
-var early []os.Signal
+// jobEndSignals is empty: the system has no such signals.
+var jobEndSignals []os.Signal
 
-// inTerminal is always true, because only a console sends an interrupt on Windows.
-func inTerminal() bool { return true }
+// isInTerminalForeground is always true, because only a console sends an interrupt on Windows.
+func isInTerminalForeground() bool { return true }
 
 // envInterruptPipe has the handle of an inherited pipe, which the Python module closes instead of sending a signal: see
 // python/swath/_interrupt.py.

@@ -12,23 +12,23 @@ import (
 	"swath/sweeps"
 )
 
-// successorNote returns a function that says, once, if the file of the sweep that a command names has started a newer one. The name in
+// newerSweepNotifier returns a function that says, once, if the file of the sweep that a command names has started a newer one. The name in
 // the file still means the old sweep.
-func (a *invocation) successorNote(subject string, args []string) func(context.Context, *home.Client) {
+func (a *invocation) newerSweepNotifier(subject string, args []string) func(context.Context, *home.Client) {
 	name, _, _ := strings.Cut(subject, "/")
 	var once sync.Once
 	return func(ctx context.Context, cl *home.Client) {
 		once.Do(func() {
 			all, _ := cl.Sweeps(home.WithoutRetry(ctx)) // the command's own request reports the error
-			if next := successorOf(name, all); next != "" && !slices.Contains(args, next) {
+			if next := newerSweepOf(name, all); next != "" && !slices.Contains(args, next) {
 				a.Note("note: the file of %s has since started a newer sweep, %s", name, next)
 			}
 		})
 	}
 }
 
-// successorOf returns the latest later sweep of the same file whose name differs only in its number, or "". all has the latest first.
-func successorOf(name string, all []*sweeps.SweepStatus) string {
+// newerSweepOf returns the latest later sweep of the same file whose name differs only in its number, or "". all has the latest first.
+func newerSweepOf(name string, all []*sweeps.SweepStatus) string {
 	at := slices.IndexFunc(all, func(sw *sweeps.SweepStatus) bool { return sw.Name == name })
 	if at < 0 {
 		return ""

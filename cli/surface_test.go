@@ -58,7 +58,7 @@ func surface() (list []string) {
 			visit(sub)
 		}
 	}
-	visit(newInvocation(nil, io.Discard, io.Discard).root())
+	visit(newInvocation(nil, io.Discard, io.Discard).rootCommand())
 	for _, key := range config.Keys {
 		list = append(list, "setting "+key)
 		if !slices.Contains(config.KeysWithoutEnv, key) {

@@ -20,7 +20,7 @@ import (
 // acceptsSweepFile reports whether a command takes the path of a sweep file in place of a name. rm needs the name, because repeating
 // it with a path would delete another sweep.
 func acceptsSweepFile(cmd *cobra.Command) bool {
-	return namesSubject(cmd) && cmd.Name() != "rm"
+	return takesSweepOrTrial(cmd) && cmd.Name() != "rm"
 }
 
 // resolveSweepFiles replaces the paths of sweep files with the names of their sweeps, in the arguments and flags that name sweeps or
@@ -30,27 +30,27 @@ func (a *invocation) resolveSweepFiles(cmd *cobra.Command, args []string) (err e
 		isTag := cmd.Name() == "tag" && !strings.Contains(arg, "/")
 		continuesList := strings.Contains(cmd.Use, "...") && !isTag
 		if acceptsSweepFile(cmd) && (i == 0 || continuesList) {
-			err = cmp.Or(err, a.replacePaths(cmd.Context(), args[i:i+1]))
+			err = cmp.Or(err, a.replaceFilesWithSweepNames(cmd.Context(), args[i:i+1]))
 		}
 	}
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
 		placeholder, _ := pflag.UnquoteUsage(flag)
 		if strings.EqualFold(placeholder, "trial") || placeholder == "sweeps" {
 			names := app.SplitList(flag.Value.String())
-			err = cmp.Or(err, a.replacePaths(cmd.Context(), names), flag.Value.Set(strings.Join(names, ",")))
+			err = cmp.Or(err, a.replaceFilesWithSweepNames(cmd.Context(), names), flag.Value.Set(strings.Join(names, ",")))
 		}
 	})
 	return err
 }
 
-// replacePaths rewrites FILE and FILE/TRIAL with the name of the latest sweep that was started from the file.
-func (a *invocation) replacePaths(ctx context.Context, names []string) error {
+// replaceFilesWithSweepNames rewrites FILE and FILE/TRIAL with the name of the latest sweep that was started from the file.
+func (a *invocation) replaceFilesWithSweepNames(ctx context.Context, names []string) error {
 	for i, name := range names {
-		file := sweepFileIn(name)
+		file := leadingSweepFile(name)
 		if file == "" {
 			continue
 		}
-		last, err := a.findLatest(ctx, file, func(sw *sweeps.Sweep, _ string) bool { return sw.Name == file || startedFrom(sw, file) })
+		last, err := a.findLatestSweep(ctx, file, func(sw *sweeps.Sweep, _ string) bool { return sw.Name == file || wasStartedFromFile(sw, file) })
 		if err != nil {
 			return err
 		}
@@ -59,8 +59,8 @@ func (a *invocation) replacePaths(ctx context.Context, names []string) error {
 	return nil
 }
 
-// sweepFileIn returns the path of the sweep file with which the name of a sweep or trial begins; empty if there is none.
-func sweepFileIn(name string) string {
+// leadingSweepFile returns the path of the sweep file with which the name of a sweep or trial begins; empty if there is none.
+func leadingSweepFile(name string) string {
 	for end := len(name); end > 0; end = strings.LastIndex(name[:end], "/") {
 		file := name[:end]
 		if slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(file))) && fileio.IsFile(file) {
@@ -70,8 +70,8 @@ func sweepFileIn(name string) string {
 	return ""
 }
 
-// startedFrom reports whether a sweep's file is the one at path.
-func startedFrom(sw *sweeps.Sweep, path string) bool {
+// wasStartedFromFile reports whether a sweep's file is the one at path.
+func wasStartedFromFile(sw *sweeps.Sweep, path string) bool {
 	want, errWant := os.Stat(path)
 	got, errGot := os.Stat(sweepfile.PathOf(sw))
 	return errWant == nil && errGot == nil && os.SameFile(got, want)

@@ -35,15 +35,15 @@ var commandSynonyms = map[string][]string{
 	"train": {"trainer", "run"}, "trainers": {"trainer"}, "benchmark": {"bench"},
 }
 
-// unknownCommand returns the error for a word that is not a command, with the commands or the help topic that the user may mean.
-func unknownCommand(root *cobra.Command, word string) error {
-	meant := commandSynonyms[strings.ToLower(word)]
-	if _, isTopic := findTopic(word); isTopic && meant == nil {
+// unknownCommandError returns the error for a word that is not a command, with the commands or the help topic that the user may mean.
+func unknownCommandError(root *cobra.Command, word string) error {
+	suggestions := commandSynonyms[strings.ToLower(word)]
+	if _, isTopic := findTopic(word); isTopic && suggestions == nil {
 		return fmt.Errorf("unknown command %q\nhint: it is a help topic; see `swath help %s`", word, word)
 	}
-	if meant == nil {
+	if suggestions == nil {
 		names := topicNames()
-		for _, c := range visible(root, "") {
+		for _, c := range visibleSubcommands(root, "") {
 			names = append(append(names, c.Name()), c.Aliases...)
 		}
 		near := suggest.Nearest(word, names)
@@ -54,7 +54,7 @@ func unknownCommand(root *cobra.Command, word string) error {
 	}
 	var hints strings.Builder
 	for _, c := range root.Commands() {
-		if slices.Contains(meant, c.Name()) {
+		if slices.Contains(suggestions, c.Name()) {
 			fmt.Fprintf(&hints, "\nhint: use %q (%s); see `swath help %s`", c.Name(), strings.ToLower(c.Short[:1])+c.Short[1:], c.Name())
 		}
 	}
@@ -64,7 +64,7 @@ func unknownCommand(root *cobra.Command, word string) error {
 // flagError adds a hint to an error of the flag library.
 func flagError(cmd *cobra.Command, err error) error {
 	if args := cmd.Flags().Args(); !cmd.HasParent() && len(args) > 0 {
-		return unknownCommand(cmd, args[0]) // the flag belongs to the command that the user meant
+		return unknownCommandError(cmd, args[0]) // the flag belongs to the command that the user meant
 	}
 	if flag := suggestFlag(cmd, err.Error()); flag != "" {
 		return fmt.Errorf("%w\nhint: %s has %s", err, cmd.CommandPath(), flag)

@@ -34,7 +34,7 @@ command: [/bin/sh, -c, 'for i in 8 4 2 1; do echo loss=$i; done']
 		if terminal {
 			a.Stdout = console.NewFakeTerminal(&out, 200, 50)
 		}
-		root := a.root()
+		root := a.rootCommand()
 		root.SetArgs([]string{"results", "falls", "--home", home})
 		if err := root.ExecuteContext(t.Context()); err != nil {
 			t.Fatal(err)

@@ -23,7 +23,7 @@ type App struct {
 	ConnFlags      string      // the flags that hints need in order to reach the same coordinator or home
 	LastFile       SweepSource // the sweep file that was read last
 
-	warnings warnings
+	warnings messageQueue
 	workers  atomic.Int32 // the number of workers that run in this process
 }
 

@@ -23,11 +23,11 @@ func (a *App) AddYesFlag(f *pflag.FlagSet) {
 
 // ConfirmChange asks for confirmation before a command changes another user's sweep, unless the command is already
 // confirmed. of names the sweep and its owner. It is called whenever the coordinator reports such a sweep.
-func (a *App) ConfirmChange(of error) error {
+func (a *App) ConfirmChange(ownership error) error {
 	if a.Yes {
 		return nil
 	}
-	return a.Confirm(fmt.Sprintf("%s: %s it?", console.OneLine(of), a.Command), "nothing was changed")
+	return a.Confirm(fmt.Sprintf("%s: %s it?", console.OneLine(ownership), a.Command), "nothing was changed")
 }
 
 // OtherOwner names the owner of a sweep, or returns "" if the sweep belongs to the current user.
@@ -40,8 +40,8 @@ func OtherOwner(cl *home.Client, st *sweeps.SweepStatus) string {
 
 // CanAsk reports whether a terminal is available for prompts.
 func (a *App) CanAsk() bool {
-	f, is := a.Stdin.(*os.File)
-	return is && term.IsTerminal(int(f.Fd()))
+	f, isFile := a.Stdin.(*os.File)
+	return isFile && term.IsTerminal(int(f.Fd()))
 }
 
 // Confirm asks the user to confirm the command, and needs a terminal for that. otherwise is the error if the answer is no.

@@ -12,32 +12,32 @@ import (
 	"swath/sweeps/command"
 )
 
-// hinted matches a command that a message has the reader type: in backquotes, or at the end of a
+// commandInHint matches a command that a message has the reader type: in backquotes, or at the end of a
 // line behind two spaces.
-var hinted = regexp.MustCompile("`swath [a-z][^`\n]*`|  swath [a-z][^\n]*")
+var commandInHint = regexp.MustCompile("`swath [a-z][^`\n]*`|  swath [a-z][^\n]*")
 
-// standalone are the commands that use neither a coordinator nor a home.
-var standalone = []string{"help", "version", "plan", "data", "trainer", "bench", "completion", "library", "schema"}
+// standaloneCommands are the commands that use neither a coordinator nor a home.
+var standaloneCommands = []string{"help", "version", "plan", "data", "trainer", "bench", "completion", "library", "schema"}
 
-// homeOnly are the commands that use a home, but no coordinator.
-var homeOnly = []string{"run", "coordinator", "compact", "login"}
+// homeOnlyCommands are the commands that use a home, but no coordinator.
+var homeOnlyCommands = []string{"run", "coordinator", "compact", "login"}
 
 // WithConnFlags adds flags to the commands in a message, so that they use the same coordinator or home as this command.
 func (a *App) WithConnFlags(text string) string {
 	if a.ConnFlags == "" {
 		return text
 	}
-	return hinted.ReplaceAllStringFunc(text, func(hint string) string {
+	return commandInHint.ReplaceAllStringFunc(text, func(hint string) string {
 		command, quote := strings.CutSuffix(hint, "`")
 		words := strings.Fields(strings.Trim(command, "` "))
 		switch {
-		case slices.Contains(standalone, words[1]), strings.HasSuffix(command, " --help"), strings.Contains(command, " --home "), strings.Contains(command, " --coordinator "):
+		case slices.Contains(standaloneCommands, words[1]), strings.HasSuffix(command, " --help"), strings.Contains(command, " --home "), strings.Contains(command, " --coordinator "):
 			return hint
 		case strings.HasPrefix(command, "`swath token create"): // it is for the coordinator's machine
 			return hint
 		case words[1] == "run" && len(words) == 2: // the command is only mentioned, not meant to be run
 			return hint
-		case slices.Contains(homeOnly, words[1]) && strings.Contains(a.ConnFlags, "--coordinator"):
+		case slices.Contains(homeOnlyCommands, words[1]) && strings.Contains(a.ConnFlags, "--coordinator"):
 			return hint
 		}
 		if at := strings.Index(command, " --"); at >= 0 {

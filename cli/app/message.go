@@ -38,8 +38,8 @@ func ParseMessage(text string) Message {
 	return Message{Message: problem, Hint: strings.ReplaceAll(hint, "\nhint: ", "\n")}
 }
 
-// warnings are the warnings that are not in the JSON output yet.
-type warnings struct {
+// messageQueue are the warnings that are not in the JSON output yet.
+type messageQueue struct {
 	mu      sync.Mutex
 	pending []Message
 	stream  func(Message)
@@ -53,16 +53,16 @@ var warningLabel = regexp.MustCompile(`^(\S.*?: )??warning: `)
 func (a *App) Say(format string, args ...any) { console.Say(a.Stdout, format, args...) }
 
 // Note prints a message for the user on standard error. A message that starts with "warning: " is handled as by [App.Warn].
-func (a *App) Note(format string, args ...any) { a.print("", "", fmt.Sprintf(format, args...)) }
+func (a *App) Note(format string, args ...any) { a.printMessage("", "", fmt.Sprintf(format, args...)) }
 
 // Warning prints a warning about a sweep as [App.Warn] does, and adds its kind to the JSON output. prefix precedes its text.
 func (a *App) Warning(prefix string, w sweeps.Warning) {
-	a.print(string(w.Kind), w.Kind.Level().String(), w.Label()+": "+prefix+w.String())
+	a.printMessage(string(w.Kind), w.Kind.Level().String(), w.Label()+": "+prefix+w.String())
 }
 
 // FileWarning prints a warning about a place in the sweep file, and adds its kind to the JSON output.
 func (a *App) FileWarning(w *spec.FileError) {
-	a.print(w.Kind, "", a.ErrorPosition(w)+": warning: "+w.Message)
+	a.printMessage(w.Kind, "", a.ErrorPosition(w)+": warning: "+w.Message)
 }
 
 // WarningMessage returns the JSON form of a warning about a sweep.
@@ -72,7 +72,7 @@ func (a *App) WarningMessage(w sweeps.Warning) Message {
 	return m
 }
 
-func (a *App) print(kind, level, text string) {
+func (a *App) printMessage(kind, level, text string) {
 	text = console.Sanitize(a.WithConnFlags(sweeps.MessageLines(text)))
 	console.Say(a.Stderr, "%s", text)
 	if !a.JSON {

@@ -10,12 +10,12 @@ import (
 // messages so far, because some are known only after the query. If no row can take them, each message is printed as an event.
 func (a *App) PrintRows(write func() error) error {
 	var notes []Message
-	out := &lastLineWriter{to: a.Stdout}
+	out := &lastLineWriter{out: a.Stdout}
 	a.Stdout = out
 	a.collectNotes(&notes)
 	err := write()
 	a.collectNotes(nil)
-	a.Stdout = out.to
+	a.Stdout = out.out
 
 	var warnings []Message
 	if err == nil { // otherwise the error event has them
@@ -23,7 +23,7 @@ func (a *App) PrintRows(write func() error) error {
 	} else {
 		notes = nil
 	}
-	row, added := withMessages(out.held, warnings, notes)
+	row, added := withMessages(out.lastLine, warnings, notes)
 	if _, writeErr := a.Stdout.Write(row); err == nil {
 		err = writeErr
 	}
@@ -69,17 +69,17 @@ func withMessages(line []byte, warnings, notes []Message) (result []byte, added 
 
 // lastLineWriter passes on everything but the last line.
 type lastLineWriter struct {
-	to   io.Writer
-	held []byte
+	out      io.Writer
+	lastLine []byte
 }
 
 func (w *lastLineWriter) Write(p []byte) (int, error) {
-	w.held = append(w.held, p...)
-	start := bytes.LastIndexByte(bytes.TrimSuffix(w.held, []byte("\n")), '\n') + 1
+	w.lastLine = append(w.lastLine, p...)
+	start := bytes.LastIndexByte(bytes.TrimSuffix(w.lastLine, []byte("\n")), '\n') + 1
 	if start == 0 {
 		return len(p), nil
 	}
-	_, err := w.to.Write(w.held[:start])
-	w.held = append(w.held[:0], w.held[start:]...)
+	_, err := w.out.Write(w.lastLine[:start])
+	w.lastLine = append(w.lastLine[:0], w.lastLine[start:]...)
 	return len(p), err
 }

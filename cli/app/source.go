@@ -26,8 +26,8 @@ func (a *App) ErrorPosition(e *spec.FileError) string {
 
 // How many characters of a line are shown around a mistake.
 const (
-	shownBefore = 60
-	shownAfter  = 40
+	excerptRunesBefore = 60
+	excerptRunesAfter  = 40
 )
 
 // QuoteLine shows a line of the sweep file, and a caret under the column.
@@ -39,11 +39,11 @@ func (a *App) QuoteLine(line, column int) []string {
 	at := min(column-1, len(text))
 	from, to := 0, len(text)
 	before, after := "", ""
-	if at > shownBefore {
-		from, before = at-shownBefore, "…"
+	if at > excerptRunesBefore {
+		from, before = at-excerptRunesBefore, "…"
 	}
-	if to > at+shownAfter {
-		to, after = at+shownAfter, "…"
+	if to > at+excerptRunesAfter {
+		to, after = at+excerptRunesAfter, "…"
 	}
 	if strings.TrimSpace(string(text)) == "" {
 		return nil

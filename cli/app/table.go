@@ -8,8 +8,8 @@ import (
 	"swath/results/tabular"
 )
 
-// cheap are the heads of the columns that are dropped if the terminal is too narrow, the last one first.
-var cheap = []string{"CREATED", "CPUS", "MEMORY", "GPUS", "LABELS", "ID"}
+// droppableColumns are the heads of the columns that are dropped if the terminal is too narrow, the last one first.
+var droppableColumns = []string{"CREATED", "CPUS", "MEMORY", "GPUS", "LABELS", "ID"}
 
 // PrintTable prints a table that fits the terminal, and omits empty columns. The optional columns are dropped after the cheap ones.
 func (a *App) PrintTable(heads []string, rows [][]string, optional ...string) error {
@@ -17,7 +17,7 @@ func (a *App) PrintTable(heads []string, rows [][]string, optional ...string) er
 		return !slices.ContainsFunc(c.Cells, func(s string) bool { return s != "" })
 	})
 	for i := range columns {
-		if at := slices.Index(slices.Concat(optional, cheap), columns[i].Head); at >= 0 {
+		if at := slices.Index(slices.Concat(optional, droppableColumns), columns[i].Head); at >= 0 {
 			columns[i].Rank = 2 + at
 		}
 	}

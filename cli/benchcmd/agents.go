@@ -44,21 +44,21 @@ func (a *commands) agentsCommand() *cobra.Command {
 
 // runAgents runs worker agents until standard input is closed.
 func (a *commands) runAgents(ctx context.Context, opt agentsOptions) error {
-	stop, err := a.benchAgents(ctx, opt.dispatchOptions, opt.addr, a.Config.Home, nil)
+	stop, err := a.startInProcessAgents(ctx, opt.dispatchOptions, opt.addr, a.Config.Home, nil)
 	if err != nil {
 		return err
 	}
-	return errors.Join(a.answerUsage("ready", nil), stop())
+	return errors.Join(a.serveUsageRequests("ready", nil), stop())
 }
 
 // startAgents starts agents in a process of their own.
 func startAgents(opt dispatchOptions, addr, home string) (*benchProcess, error) {
-	return startBench("the benchmark's agents", "agents", "--home", home, "--addr", addr, "--identity", opt.identity, fmt.Sprintf("--workers=%d", opt.workers),
+	return startBenchProcess("the benchmark's agents", "agents", "--home", home, "--addr", addr, "--identity", opt.identity, fmt.Sprintf("--workers=%d", opt.workers),
 		fmt.Sprintf("--slots=%d", opt.slots), fmt.Sprintf("--prefetch=%d", opt.prefetch), fmt.Sprintf("--no-spawn=%t", opt.noSpawn))
 }
 
-// benchAgents runs agents in this process, each with a home of its own.
-func (a *commands) benchAgents(ctx context.Context, opt dispatchOptions, addr, home string, refills *load.Refills) (stop func() error, err error) {
+// startInProcessAgents runs agents in this process, each with a home of its own.
+func (a *commands) startInProcessAgents(ctx context.Context, opt dispatchOptions, addr, home string, refills *load.Refills) (stop func() error, err error) {
 	binary, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find the swath binary: %w", err)

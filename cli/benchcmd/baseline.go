@@ -13,27 +13,27 @@ import (
 	"time"
 )
 
-// bareLoops start the processes of `swath bench dispatch` without swath, as a loop in a script
+// baselineLoops start the processes of `swath bench dispatch` without swath, as a loop in a script
 // would. They run before and after the dispatch, because the speed of a machine varies.
-type bareLoops struct {
+type baselineLoops struct {
 	dir         string // for the output
 	n, parallel int    // processes of each run, and how many at a time
 	runs        int
 	// The loops: bare discards the output of the processes, logged keeps it in files. shell is
 	// xargs, which discards the output, too; it is empty without xargs.
-	bare, logged, shell tally
+	bare, withLogFiles, shell throughput
 }
 
-// tally is how many processes were started and awaited, and how long that took.
-type tally struct {
-	n    int
-	took time.Duration
+// throughput is how many processes were started and awaited, and how long that took.
+type throughput struct {
+	n       int
+	elapsed time.Duration
 }
 
-func (t tally) perSecond() float64 { return float64(t.n) / t.took.Seconds() }
+func (t throughput) perSecond() float64 { return float64(t.n) / t.elapsed.Seconds() }
 
 // run runs all loops, one after the other.
-func (l *bareLoops) run(ctx context.Context) error {
+func (l *baselineLoops) run(ctx context.Context) error {
 	path, err := exec.LookPath("true")
 	if err != nil {
 		return fmt.Errorf("find the program to start: %w", err)
@@ -43,14 +43,14 @@ func (l *bareLoops) run(ctx context.Context) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("create a directory for the output of a bare loop: %w", err)
 	}
-	err = l.bare.loop(max(l.n, 1), l.parallel, func(int) error { return exec.CommandContext(ctx, path).Run() })
+	err = l.bare.measureCalls(max(l.n, 1), l.parallel, func(int) error { return exec.CommandContext(ctx, path).Run() })
 	if err == nil {
-		err = l.logged.loop(max(l.n, 1), l.parallel, func(i int) error {
-			return runLogged(exec.CommandContext(ctx, path), filepath.Join(dir, strconv.Itoa(i)))
+		err = l.withLogFiles.measureCalls(max(l.n, 1), l.parallel, func(i int) error {
+			return runWithLogFiles(exec.CommandContext(ctx, path), filepath.Join(dir, strconv.Itoa(i)))
 		})
 	}
 	if err == nil {
-		err = l.xargs(ctx, path)
+		err = l.runXargs(ctx, path)
 	}
 	if err != nil {
 		return fmt.Errorf("start %s in a bare loop: %w", path, err)
@@ -58,8 +58,8 @@ func (l *bareLoops) run(ctx context.Context) error {
 	return nil
 }
 
-// xargs starts the processes with xargs, as a shell script would.
-func (l *bareLoops) xargs(ctx context.Context, path string) error {
+// runXargs starts the processes with xargs, as a shell script would.
+func (l *baselineLoops) runXargs(ctx context.Context, path string) error {
 	xargs, err := exec.LookPath("xargs")
 	if errors.Is(err, exec.ErrNotFound) {
 		return nil // this loop is left out
@@ -75,12 +75,12 @@ func (l *bareLoops) xargs(ctx context.Context, path string) error {
 		return fmt.Errorf("with xargs: %w", err)
 	}
 	l.shell.n += n
-	l.shell.took += time.Since(begun)
+	l.shell.elapsed += time.Since(begun)
 	return nil
 }
 
-// runLogged runs a command with its output in two new files.
-func runLogged(cmd *exec.Cmd, name string) error {
+// runWithLogFiles runs a command with its output in two new files.
+func runWithLogFiles(cmd *exec.Cmd, name string) error {
 	stdout, err := os.Create(name + ".stdout")
 	if err != nil {
 		return err
@@ -93,9 +93,9 @@ func runLogged(cmd *exec.Cmd, name string) error {
 	return errors.Join(cmd.Run(), stdout.Close(), stderr.Close())
 }
 
-// loop calls start n times, from the given number of goroutines, and adds the calls and their
+// measureCalls calls start n times, from the given number of goroutines, and adds the calls and their
 // time to the tally.
-func (t *tally) loop(n, parallel int, start func(i int) error) error {
+func (t *throughput) measureCalls(n, parallel int, start func(i int) error) error {
 	var (
 		wg    sync.WaitGroup
 		next  = make(chan int)
@@ -120,7 +120,7 @@ func (t *tally) loop(n, parallel int, start func(i int) error) error {
 	close(next)
 	wg.Wait()
 	t.n += n
-	t.took += time.Since(begun)
+	t.elapsed += time.Since(begun)
 	select {
 	case err := <-first:
 		return err

@@ -64,11 +64,11 @@ func (a *commands) runCoordinator(ctx context.Context, opt coordinatorOptions) (
 		}
 		defer func() { pprof.StopCPUProfile(); _ = f.Close() }() // a profile that is cut short does not open
 	}
-	return a.serveLoad(ctx, opt)
+	return a.serveCoordinator(ctx, opt)
 }
 
-// serveLoad runs a coordinator on the home until the input of the process ends.
-func (a *commands) serveLoad(ctx context.Context, opt coordinatorOptions) (err error) {
+// serveCoordinator runs a coordinator on the home until the input of the process ends.
+func (a *commands) serveCoordinator(ctx context.Context, opt coordinatorOptions) (err error) {
 	stores, err := boltstore.Open(a.Config.Home, boltstore.Options{NoSync: opt.noSync})
 	if err != nil {
 		return err
@@ -85,7 +85,7 @@ func (a *commands) serveLoad(ctx context.Context, opt coordinatorOptions) (err e
 	c := coordinator.New(stores.State, stores.Metrics, stores.Logs, coordinator.Config{Dispatch: dispatch.DefaultConfig(), Log: log, Pace: coordinator.DefaultPace})
 	var members *access.Authority
 	if opt.encrypted {
-		if members, err = openAccess(a.Config.Home); err != nil {
+		if members, err = openAuthority(a.Config.Home); err != nil {
 			return err
 		}
 	}
@@ -106,15 +106,15 @@ func (a *commands) serveLoad(ctx context.Context, opt coordinatorOptions) (err e
 		return err
 	}
 	if opt.http != "" {
-		if err := a.servePage(opt.http, c); err != nil {
+		if err := a.serveDashboard(opt.http, c); err != nil {
 			return err
 		}
 	}
-	return a.answerUsage(listener.Addr().String(), stores.Sizes)
+	return a.serveUsageRequests(listener.Addr().String(), stores.Sizes)
 }
 
-// servePage serves the dashboard until the process ends.
-func (a *commands) servePage(address string, c *coordinator.Coordinator) error {
+// serveDashboard serves the dashboard until the process ends.
+func (a *commands) serveDashboard(address string, c *coordinator.Coordinator) error {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return fmt.Errorf("serve the dashboard: %w", err)
@@ -128,15 +128,15 @@ func (a *commands) servePage(address string, c *coordinator.Coordinator) error {
 // ownerFile is the file in which the coordinator leaves the identity of its workers and of the benchmark.
 func ownerFile(home string) string { return filepath.Join(home, "owner.pem") }
 
-// identityOf returns the identity file of a coordinator with these options; empty if it needs none.
-func identityOf(o loadOptions) string {
+// identityFileOf returns the identity file of a coordinator with these options; empty if it needs none.
+func identityFileOf(o loadOptions) string {
 	if !o.encrypted {
 		return ""
 	}
 	return ownerFile(o.home)
 }
 
-func openAccess(home string) (*access.Authority, error) {
+func openAuthority(home string) (*access.Authority, error) {
 	members, err := access.Open(filepath.Join(home, "access"), time.Now)
 	if err != nil {
 		return nil, err
@@ -164,8 +164,8 @@ func readIdentity(file string) (*wire.Identity, error) {
 	return wire.ParseIdentity(text)
 }
 
-// underLoad is a coordinator in a process of its own, with a client of it.
-type underLoad struct {
+// coordinatorProcess is a coordinator in a process of its own, with a client of it.
+type coordinatorProcess struct {
 	*benchProcess
 	*wire.Client
 	addr  string
@@ -182,18 +182,18 @@ type loadOptions struct {
 	encrypted bool
 }
 
-// startUnderLoad starts the process and returns when it listens.
-func startUnderLoad(ctx context.Context, o loadOptions) (*underLoad, error) {
+// startCoordinator starts the process and returns when it listens.
+func startCoordinator(ctx context.Context, o loadOptions) (*coordinatorProcess, error) {
 	if o.listen == "" {
 		o.listen = "127.0.0.1:0"
 	}
-	p, err := startBench("the coordinator under load", "coordinator", "--home", o.home, "--listen", o.listen,
+	p, err := startBenchProcess("the coordinator under load", "coordinator", "--home", o.home, "--listen", o.listen,
 		fmt.Sprintf("--no-sync=%t", o.noSync), fmt.Sprintf("--encrypted=%t", o.encrypted), "--profile", o.profile)
 	if err != nil {
 		return nil, err
 	}
-	u := &underLoad{benchProcess: p, addr: p.ready}
-	if u.owner, err = readIdentity(identityOf(o)); err != nil {
+	u := &coordinatorProcess{benchProcess: p, addr: p.readyLine}
+	if u.owner, err = readIdentity(identityFileOf(o)); err != nil {
 		return nil, errors.Join(err, p.stop())
 	}
 	if u.Client, err = wire.DialAs(u.owner, u.addr); err != nil {
@@ -210,7 +210,7 @@ func startUnderLoad(ctx context.Context, o loadOptions) (*underLoad, error) {
 }
 
 // stop shuts the coordinator down, unless it was killed.
-func (u *underLoad) stop() error {
+func (u *coordinatorProcess) stop() error {
 	if u == nil {
 		return nil
 	}
@@ -219,15 +219,15 @@ func (u *underLoad) stop() error {
 }
 
 // kill ends the coordinator as a crash would.
-func (u *underLoad) kill() {
+func (u *coordinatorProcess) kill() {
 	_ = u.Close()
 	u.benchProcess.kill()
 }
 
-// benchHome makes a directory for a benchmark's files inside the home, so that they are on the
+// createBenchHome makes a directory for a benchmark's files inside the home, so that they are on the
 // same disk as those of real sweeps. The system's directory for temporary files may be in memory,
 // where a sync costs nothing. remove deletes the directory.
-func (a *commands) benchHome() (dir string, remove func() error, err error) {
+func (a *commands) createBenchHome() (dir string, remove func() error, err error) {
 	_, err = os.Stat(a.Config.Home)
 	fresh := errors.Is(err, fs.ErrNotExist)
 	if err := os.MkdirAll(a.Config.Home, 0o755); err != nil {
@@ -248,5 +248,5 @@ func (a *commands) benchHome() (dir string, remove func() error, err error) {
 	}, nil
 }
 
-// processors returns how many CPUs this process may use.
-func processors() int { return runtime.GOMAXPROCS(0) }
+// cpuCount returns how many CPUs this process may use.
+func cpuCount() int { return runtime.GOMAXPROCS(0) }

@@ -20,7 +20,7 @@ import (
 type dispatchOptions struct {
 	hasSlots                         bool // --slots was given
 	trials, workers, slots, prefetch int
-	people, output                   int
+	users, output                    int
 	noSpawn, simulate                bool
 	noSync, restart                  bool
 	profile                          string
@@ -98,9 +98,9 @@ A second, short sweep of 50 ms trials measures how long a slot is idle before a 
 	f := cmd.Flags()
 	f.IntVar(&opt.trials, "trials", 20_000, "number of trials")
 	f.IntVar(&opt.workers, "workers", 1, "number of workers")
-	f.IntVar(&opt.people, "people", 1, "number of users who share the workers")
+	f.IntVar(&opt.users, "people", 1, "number of users who share the workers")
 	f.IntVar(&opt.output, "output", 0, "with --simulate: bytes that each trial prints")
-	f.IntVar(&opt.slots, "slots", 2*processors(), "slots per worker (with --no-spawn, default 256 in total)")
+	f.IntVar(&opt.slots, "slots", 2*cpuCount(), "slots per worker (with --no-spawn, default 256 in total)")
 	f.IntVar(&opt.prefetch, "prefetch", 0, "trials that a worker prefetches (default the same as swath worker)")
 	f.BoolVar(&opt.noSpawn, "no-spawn", false, "start no processes; every trial succeeds immediately")
 	f.BoolVar(&opt.simulate, "simulate", false, "with --no-spawn: simulate the workers' protocol instead of running agents")
@@ -120,7 +120,7 @@ func (a *commands) runDispatch(ctx context.Context, opt dispatchOptions) error {
 	if opt.output > 0 && !opt.simulate {
 		return errors.New("--output: only simulated workers print output\nhint: add --no-spawn --simulate")
 	}
-	if opt.people > 1 && opt.restart {
+	if opt.users > 1 && opt.restart {
 		return errors.New("--restart cannot be combined with --people")
 	}
 	if !opt.hasSlots && opt.noSpawn {
@@ -129,7 +129,7 @@ func (a *commands) runDispatch(ctx context.Context, opt dispatchOptions) error {
 	if opt.simulate && opt.prefetch == 0 {
 		opt.prefetch = opt.slots
 	}
-	for name, n := range map[string]int{"trials": opt.trials, "workers": opt.workers, "slots": opt.slots, "people": opt.people} {
+	for name, n := range map[string]int{"trials": opt.trials, "workers": opt.workers, "slots": opt.slots, "people": opt.users} {
 		if n < 1 {
 			return fmt.Errorf("--%s %d: must be at least 1", name, n)
 		}
@@ -146,7 +146,7 @@ func (a *commands) runDispatch(ctx context.Context, opt dispatchOptions) error {
 }
 
 func (a *commands) benchDispatch(ctx context.Context, opt dispatchOptions) (r dispatchResult, err error) {
-	dir, remove, err := a.benchHome()
+	dir, remove, err := a.createBenchHome()
 	if err != nil {
 		return r, err
 	}
@@ -154,59 +154,59 @@ func (a *commands) benchDispatch(ctx context.Context, opt dispatchOptions) (r di
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r = dispatchResult{
-		Trials: opt.trials, Durable: !opt.noSync, Spawn: !opt.noSpawn, Workers: opt.workers, Slots: opt.slots, People: opt.people,
+		Trials: opt.trials, Durable: !opt.noSync, Spawn: !opt.noSpawn, Workers: opt.workers, Slots: opt.slots, People: opt.users,
 	}
-	loops := bareLoops{dir: filepath.Join(dir, "bare"), n: min(opt.trials, 5000) / 2, parallel: opt.workers * opt.slots}
+	loops := baselineLoops{dir: filepath.Join(dir, "bare"), n: min(opt.trials, 5000) / 2, parallel: opt.workers * opt.slots}
 	if !opt.noSpawn {
 		if err := loops.run(ctx); err != nil {
 			return r, err
 		}
 	}
-	if err := a.dispatchTrials(ctx, opt, filepath.Join(dir, "trials"), &r); err != nil {
+	if err := a.measureThroughput(ctx, opt, filepath.Join(dir, "trials"), &r); err != nil {
 		return r, err
 	}
 	if !opt.noSpawn {
 		if err := loops.run(ctx); err != nil {
 			return r, err
 		}
-		r.BarePerSecond, r.LoggedPerSecond = round3(loops.bare.perSecond()), round3(loops.logged.perSecond())
+		r.BarePerSecond, r.LoggedPerSecond = round3(loops.bare.perSecond()), round3(loops.withLogFiles.perSecond())
 		r.Ratio, r.LoggedRatio = round3(r.TrialsPerSecond/r.BarePerSecond), round3(r.TrialsPerSecond/r.LoggedPerSecond)
 		if loops.shell.n > 0 {
 			r.ShellPerSecond = round3(loops.shell.perSecond())
 			r.ShellRatio = round3(r.TrialsPerSecond / r.ShellPerSecond)
 		}
 	}
-	if err := a.refills(ctx, opt, filepath.Join(dir, "refills"), &r); err != nil {
+	if err := a.measureSlotRefills(ctx, opt, filepath.Join(dir, "refills"), &r); err != nil {
 		return r, err
 	}
 	return r, nil
 }
 
-// dispatchTrials measures the throughput.
-func (a *commands) dispatchTrials(ctx context.Context, opt dispatchOptions, home string, r *dispatchResult) (err error) {
+// measureThroughput measures the throughput.
+func (a *commands) measureThroughput(ctx context.Context, opt dispatchOptions, home string, r *dispatchResult) (err error) {
 	options := loadOptions{home: home, noSync: opt.noSync, profile: opt.profile, encrypted: opt.encrypted}
-	opt.identity = identityOf(options)
-	c, err := startUnderLoad(ctx, options)
+	opt.identity = identityFileOf(options)
+	c, err := startCoordinator(ctx, options)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.stop()) }()
-	workers, err := a.benchWorkers(ctx, opt, c.addr, filepath.Join(home, "workers"), 0, nil)
+	workers, err := a.startWorkers(ctx, opt, c.addr, filepath.Join(home, "workers"), 0, nil)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, workers.stop()) }()
-	before, err := measure(c, workers)
+	before, err := measureUsage(c, workers)
 	if err != nil {
 		return err
 	}
 
-	sweep, each := load.Sweep("bench", opt.trials/opt.people, "true"), opt.trials/opt.people
+	sweep, each := load.Sweep("bench", opt.trials/opt.users, "true"), opt.trials/opt.users
 	errHalf := errors.New("half of the trials have ended")
 	var half usage
 	begun := time.Now()
 	var others []sweeps.Submission
-	for i := 1; i < opt.people; i++ {
+	for i := 1; i < opt.users; i++ {
 		s := load.Sweep(fmt.Sprintf("bench-%d", i), each, "true")
 		s.By = fmt.Sprintf("person-%d", i)
 		if _, err := c.Submit(ctx, s); err != nil {
@@ -235,12 +235,12 @@ func (a *commands) dispatchTrials(ctx context.Context, opt dispatchOptions, home
 			_ = workers.stop() // its error is that the workers lost their coordinator
 		}
 		down := time.Now()
-		if c, err = resumeUnderLoad(ctx, options, sweep); err != nil {
+		if c, err = restartCoordinator(ctx, options, sweep); err != nil {
 			return err
 		}
 		r.Restart = milliseconds(time.Since(down))
 		if opt.simulate {
-			if workers, err = a.benchWorkers(ctx, opt, c.addr, filepath.Join(home, "workers"), 0, nil); err != nil {
+			if workers, err = a.startWorkers(ctx, opt, c.addr, filepath.Join(home, "workers"), 0, nil); err != nil {
 				return err
 			}
 		}
@@ -250,11 +250,11 @@ func (a *commands) dispatchTrials(ctx context.Context, opt dispatchOptions, home
 	if err != nil {
 		return err
 	}
-	after, err := measure(c, workers)
+	after, err := measureUsage(c, workers)
 	if err != nil {
 		return err
 	}
-	trials := float64(each * opt.people)
+	trials := float64(each * opt.users)
 	r.TrialsPerSecond = round3(trials / ran.Elapsed.Seconds())
 	r.Submit = milliseconds(ran.Submit)
 	r.RSS = megabytes(max(first.PeakRSS, after.coordinator.PeakRSS))
@@ -283,7 +283,7 @@ func countFiles(dir string) (n int, err error) {
 // usages are what a coordinator under load and the workers' process have used.
 type usages struct{ coordinator, workers usage }
 
-func measure(c *underLoad, w benchWorkers) (u usages, err error) {
+func measureUsage(c *coordinatorProcess, w benchWorkers) (u usages, err error) {
 	if u.coordinator, err = c.usage(); err != nil {
 		return u, err
 	}
@@ -291,10 +291,10 @@ func measure(c *underLoad, w benchWorkers) (u usages, err error) {
 	return u, err
 }
 
-// resumeUnderLoad starts a coordinator on the files of a killed one, and returns when it answers
+// restartCoordinator starts a coordinator on the files of a killed one, and returns when it answers
 // a repeated submission. The submission goes through the coordinator's loop, and changes nothing.
-func resumeUnderLoad(ctx context.Context, o loadOptions, sweep sweeps.Submission) (*underLoad, error) {
-	c, err := startUnderLoad(ctx, o)
+func restartCoordinator(ctx context.Context, o loadOptions, sweep sweeps.Submission) (*coordinatorProcess, error) {
+	c, err := startCoordinator(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -316,11 +316,11 @@ const (
 	refillRounds = 40
 )
 
-// refills measures how long slots are free.
-func (a *commands) refills(ctx context.Context, opt dispatchOptions, home string, r *dispatchResult) (err error) {
+// measureSlotRefills measures how long slots are free.
+func (a *commands) measureSlotRefills(ctx context.Context, opt dispatchOptions, home string, r *dispatchResult) (err error) {
 	options := loadOptions{home: home, noSync: opt.noSync, encrypted: opt.encrypted}
-	opt.identity = identityOf(options)
-	c, err := startUnderLoad(ctx, options)
+	opt.identity = identityFileOf(options)
+	c, err := startCoordinator(ctx, options)
 	if err != nil {
 		return err
 	}
@@ -328,10 +328,10 @@ func (a *commands) refills(ctx context.Context, opt dispatchOptions, home string
 	var refills load.Refills
 	// As many slots as CPUs, so that the trials themselves wait for nothing, and one
 	// trial prefetched for each.
-	opt.workers, opt.slots = 1, processors()
+	opt.workers, opt.slots = 1, cpuCount()
 	opt.prefetch = opt.slots
 	opt.simulate = opt.noSpawn // an agent that starts no processes has no trials that take time
-	workers, err := a.benchWorkers(ctx, opt, c.addr, filepath.Join(home, "workers"), refillTime, &refills)
+	workers, err := a.startWorkers(ctx, opt, c.addr, filepath.Join(home, "workers"), refillTime, &refills)
 	if err != nil {
 		return err
 	}
@@ -351,15 +351,15 @@ type benchWorkers interface {
 	stop() error
 }
 
-// ownWorkers are workers in this process.
-type ownWorkers struct{ end func() error }
+// inProcessWorkers are workers in this process.
+type inProcessWorkers struct{ end func() error }
 
-func (w ownWorkers) usage() (usage, error) { return processUsage() }
-func (w ownWorkers) stop() error           { return w.end() }
+func (w inProcessWorkers) usage() (usage, error) { return processUsage() }
+func (w inProcessWorkers) stop() error           { return w.end() }
 
-// benchWorkers starts workers. They are simulated ones in this process, or agents as `swath worker`
+// startWorkers starts workers. They are simulated ones in this process, or agents as `swath worker`
 // runs them. Agents are in a process of their own, unless refills watches their sessions.
-func (a *commands) benchWorkers(ctx context.Context, opt dispatchOptions, addr, home string, run time.Duration, refills *load.Refills) (w benchWorkers, err error) {
+func (a *commands) startWorkers(ctx context.Context, opt dispatchOptions, addr, home string, run time.Duration, refills *load.Refills) (w benchWorkers, err error) {
 	var end func() error
 	switch {
 	case opt.simulate:
@@ -370,13 +370,13 @@ func (a *commands) benchWorkers(ctx context.Context, opt dispatchOptions, addr, 
 		end, err = load.Fleet{
 			Addr: addr, As: owner, Workers: opt.workers, Connections: min(opt.workers, 100), Slots: opt.slots, Prefetch: opt.prefetch, Run: run, Output: opt.output, Refills: refills,
 		}.Start(ctx)
-		return ownWorkers{end}, err
+		return inProcessWorkers{end}, err
 	case refills != nil:
-		end, err = a.benchAgents(ctx, opt, addr, home, refills)
+		end, err = a.startInProcessAgents(ctx, opt, addr, home, refills)
 	default:
 		return startAgents(opt, addr, home)
 	}
-	return ownWorkers{end}, err
+	return inProcessWorkers{end}, err
 }
 
 func (a *commands) printDispatch(r dispatchResult) {

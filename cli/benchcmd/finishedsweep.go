@@ -40,8 +40,8 @@ parameters:
 
 const (
 	finishedEpochs = 10
-	// followedTrials is the number of trials whose series are recorded too. The other trials have only their summaries.
-	followedTrials = 1000
+	// defaultTrialsWithSeries is the number of trials whose series are recorded too. The other trials have only their summaries.
+	defaultTrialsWithSeries = 1000
 )
 
 // finishedCommand makes the home in a process of its own. Otherwise the system would count the memory for it in the
@@ -52,21 +52,21 @@ func (a *commands) finishedCommand() *cobra.Command {
 		Use:   "finished",
 		Short: "Create a swath home with a finished sweep",
 		Args:  app.ExactArgs(0, "no arguments"),
-		RunE:  func(cmd *cobra.Command, _ []string) error { return a.runFinished(cmd.Context(), opt) },
+		RunE:  func(cmd *cobra.Command, _ []string) error { return a.createFinishedSweep(cmd.Context(), opt) },
 	}
 	cmd.Flags().IntVar(&opt.trials, "trials", 0, "trials of the sweep")
-	cmd.Flags().IntVar(&opt.followed, "series", followedTrials, "trials whose series are recorded")
+	cmd.Flags().IntVar(&opt.trialsWithSeries, "series", defaultTrialsWithSeries, "trials whose series are recorded")
 	cmd.Flags().IntVar(&opt.epochs, "epochs", finishedEpochs, "points of each series")
 	return cmd
 }
 
-// runFinished creates a home directory with a finished sweep, and reports the resources used.
-func (a *commands) runFinished(ctx context.Context, opt finishedOptions) error {
-	if err := opt.record(ctx, a.Config.Home); err != nil {
+// createFinishedSweep creates a home directory with a finished sweep, and reports the resources used.
+func (a *commands) createFinishedSweep(ctx context.Context, opt finishedOptions) error {
+	if err := opt.createHome(ctx, a.Config.Home); err != nil {
 		return err
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- a.answerUsage("made", nil) }()
+	go func() { ended <- a.serveUsageRequests("made", nil) }()
 	select {
 	case err := <-ended:
 		return err
@@ -77,10 +77,10 @@ func (a *commands) runFinished(ctx context.Context, opt finishedOptions) error {
 
 // finishedOptions describe a sweep to create: its number of trials, how many of the first ones have their series recorded, and the
 // number of epochs of each.
-type finishedOptions struct{ trials, followed, epochs int }
+type finishedOptions struct{ trials, trialsWithSeries, epochs int }
 
-// record makes a home with a sweep of trials that have finished, as the store keeps them.
-func (opt finishedOptions) record(ctx context.Context, home string) (err error) {
+// createHome makes a home with a sweep of trials that have finished, as the store keeps them.
+func (opt finishedOptions) createHome(ctx context.Context, home string) (err error) {
 	stores, err := boltstore.Open(home, boltstore.Options{NoSync: true})
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (opt finishedOptions) record(ctx context.Context, home string) (err error) 
 	var changes dispatch.Changes
 	const page = 5000
 	for i := range opt.trials {
-		t, points := finishedTrial(int64(i), opt.epochs, began.Add(time.Duration(i)*time.Minute))
+		t, points := randomFinishedTrial(int64(i), opt.epochs, began.Add(time.Duration(i)*time.Minute))
 		changes.Trials = append(changes.Trials, t)
 		if len(changes.Trials) == page || i == opt.trials-1 {
 			if err := ctx.Err(); err != nil {
@@ -113,7 +113,7 @@ func (opt finishedOptions) record(ctx context.Context, home string) (err error) 
 			}
 			changes = dispatch.Changes{}
 		}
-		if i >= opt.followed {
+		if i >= opt.trialsWithSeries {
 			continue
 		}
 		if _, err := stores.Metrics.Append([]curves.Batch{{Ref: t.Latest(), Points: points}}); err != nil {
@@ -123,8 +123,8 @@ func (opt finishedOptions) record(ctx context.Context, home string) (err error) 
 	return nil
 }
 
-// finishedTrial draws a trial that trained for some epochs.
-func finishedTrial(index int64, epochs int, began time.Time) (*sweeps.Trial, []sweeps.Point) {
+// randomFinishedTrial draws a trial that trained for some epochs.
+func randomFinishedTrial(index int64, epochs int, began time.Time) (*sweeps.Trial, []sweeps.Point) {
 	r := rand.New(rand.NewPCG(7, uint64(index)))
 	rate, patch := math.Exp(math.Log(1e-5)+r.Float64()*math.Log(1e3)), int64(2<<r.IntN(4))
 	t := &sweeps.Trial{

@@ -88,12 +88,12 @@ func (a *commands) runIngest(ctx context.Context, opt ingestOptions) error {
 }
 
 func (a *commands) benchIngest(ctx context.Context, opt ingestOptions) (r ingestResult, err error) {
-	dir, remove, err := a.benchHome()
+	dir, remove, err := a.createBenchHome()
 	if err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, remove()) }()
-	c, err := startUnderLoad(ctx, loadOptions{home: filepath.Join(dir, "home"), noSync: opt.noSync, profile: opt.profile})
+	c, err := startCoordinator(ctx, loadOptions{home: filepath.Join(dir, "home"), noSync: opt.noSync, profile: opt.profile})
 	if err != nil {
 		return r, err
 	}

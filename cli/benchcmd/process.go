@@ -25,9 +25,9 @@ type usage struct {
 	Files map[string]int64
 }
 
-// answerUsage is the process's side. It prints ready, and then the usage for every line that
+// serveUsageRequests is the process's side. It prints ready, and then the usage for every line that
 // it reads.
-func (a *commands) answerUsage(ready string, files func() (map[string]int64, error)) error {
+func (a *commands) serveUsageRequests(ready string, files func() (map[string]int64, error)) error {
 	fmt.Fprintln(a.Stdout, ready)
 	lines := bufio.NewScanner(a.Stdin)
 	for lines.Scan() {
@@ -49,16 +49,16 @@ func (a *commands) answerUsage(ready string, files func() (map[string]int64, err
 
 // benchProcess is the benchmark's side of such a process.
 type benchProcess struct {
-	what  string // what the process is, for messages
-	ready string // the line that it printed when it was ready
-	cmd   *exec.Cmd
-	stdin io.WriteCloser
-	out   *bufio.Scanner
+	description string // what the process is, for messages
+	readyLine   string // the line that it printed when it was ready
+	cmd         *exec.Cmd
+	stdin       io.WriteCloser
+	out         *bufio.Scanner
 }
 
-// startBench starts this program with other arguments and returns when it is ready. It takes
+// startBenchProcess starts this program with other arguments and returns when it is ready. It takes
 // no context, which would kill the process: it is to shut down when its input ends.
-func startBench(what string, args ...string) (p *benchProcess, err error) {
+func startBenchProcess(what string, args ...string) (p *benchProcess, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("start %s for the benchmark: %w", what, err)
@@ -68,7 +68,7 @@ func startBench(what string, args ...string) (p *benchProcess, err error) {
 	if err != nil {
 		return nil, err
 	}
-	p = &benchProcess{what: what, cmd: exec.Command(self, append([]string{"bench"}, args...)...)}
+	p = &benchProcess{description: what, cmd: exec.Command(self, append([]string{"bench"}, args...)...)}
 	p.cmd.Stderr = os.Stderr
 	if p.stdin, err = p.cmd.StdinPipe(); err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func startBench(what string, args ...string) (p *benchProcess, err error) {
 		_ = p.stdin.Close()
 		return nil, fmt.Errorf("it ended: %w", p.cmd.Wait())
 	}
-	p.ready = p.out.Text()
+	p.readyLine = p.out.Text()
 	return p, nil
 }
 
@@ -93,10 +93,10 @@ func startBench(what string, args ...string) (p *benchProcess, err error) {
 func (p *benchProcess) usage() (usage, error) {
 	var r usage
 	if _, err := io.WriteString(p.stdin, "usage\n"); err != nil {
-		return r, fmt.Errorf("ask %s for its usage: %w", p.what, err)
+		return r, fmt.Errorf("ask %s for its usage: %w", p.description, err)
 	}
 	if !p.out.Scan() {
-		return r, errors.New(p.what + " has ended")
+		return r, errors.New(p.description + " has ended")
 	}
 	return r, json.Unmarshal(p.out.Bytes(), &r)
 }
@@ -108,7 +108,7 @@ func (p *benchProcess) stop() error {
 	}
 	_ = p.stdin.Close() // this tells the process to end
 	if err := p.cmd.Wait(); err != nil {
-		return fmt.Errorf("%s: %w", p.what, err)
+		return fmt.Errorf("%s: %w", p.description, err)
 	}
 	return nil
 }

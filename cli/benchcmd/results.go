@@ -26,8 +26,8 @@ type resultsOptions struct {
 	asJSON bool // also limits the measurements to those in the JSON
 }
 
-// resultsResult is the result; --json prints its exported fields as one line.
-type resultsResult struct {
+// queryBenchResult is the result; --json prints its exported fields as one line.
+type queryBenchResult struct {
 	Trials int     `json:"trials"`
 	Top    float64 `json:"top_ms"`
 	Filter float64 `json:"filter_ms"`
@@ -37,7 +37,7 @@ type resultsResult struct {
 
 	top, filter, group, cold, csv, series queryTime
 	csvRSS                                float64
-	alone, questioned                     float64 // points recorded a second, without questions and with them
+	ingestRate, ingestRateWithQueries     float64 // points recorded a second, without questions and with them
 }
 
 // queryTime is how long a question took.
@@ -95,28 +95,28 @@ func (a *commands) runResults(ctx context.Context, opt resultsOptions) error {
 	fmt.Fprintf(a.Stdout, "  series of a trial    %s\n", r.series)
 	fmt.Fprintf(a.Stdout, "  csv of all           %s\n", r.csv)
 	fmt.Fprintf(a.Stdout, "  memory               %6.0f MB, %.0f MB with the csv\n", r.RSS, r.csvRSS)
-	fmt.Fprintf(a.Stdout, "  recording meanwhile  %.0f points per second, %.0f without queries\n", r.questioned, r.alone)
+	fmt.Fprintf(a.Stdout, "  recording meanwhile  %.0f points per second, %.0f without queries\n", r.ingestRateWithQueries, r.ingestRate)
 	return err
 }
 
-func (a *commands) benchResults(ctx context.Context, opt resultsOptions) (r resultsResult, err error) {
+func (a *commands) benchResults(ctx context.Context, opt resultsOptions) (r queryBenchResult, err error) {
 	home := opt.keep
 	if home == "" {
-		dir, remove, err := a.benchHome()
+		dir, remove, err := a.createBenchHome()
 		if err != nil {
 			return r, err
 		}
 		defer func() { err = errors.Join(err, remove()) }()
 		home = filepath.Join(dir, "home")
 	}
-	made, err := startBench("the process that records finished trials", "finished", "--home", home, "--trials", fmt.Sprint(opt.trials))
+	made, err := startBenchProcess("the process that records finished trials", "finished", "--home", home, "--trials", fmt.Sprint(opt.trials))
 	if err == nil {
 		err = made.stop()
 	}
 	if err != nil {
 		return r, err
 	}
-	c, err := startUnderLoad(ctx, loadOptions{home: home})
+	c, err := startCoordinator(ctx, loadOptions{home: home})
 	if err != nil {
 		return r, err
 	}
@@ -130,8 +130,8 @@ func (a *commands) benchResults(ctx context.Context, opt resultsOptions) (r resu
 	top := []string{"results", finishedSweep, "--limit", "10"}
 	filter := []string{"results", finishedSweep, "--where", "learning_rate < 0.001 && patch_size == 4", "--sort", "-test_accuracy", "--limit", "20"}
 	group := []string{"results", finishedSweep, "--group-by", "patch_size,depth", "--agg", "mean(test_accuracy), count()"}
-	r.cold = q.ask(1, top...)
-	r.top, r.filter, r.group = q.ask(9, top...), q.ask(9, filter...), q.ask(9, group...)
+	r.cold = q.timeQuery(1, top...)
+	r.top, r.filter, r.group = q.timeQuery(9, top...), q.timeQuery(9, filter...), q.timeQuery(9, group...)
 	r.Cold = r.cold.wall
 	r.Top = r.top.wall
 	r.Filter = r.filter.wall
@@ -143,8 +143,8 @@ func (a *commands) benchResults(ctx context.Context, opt resultsOptions) (r resu
 	if r.RSS, err = memory(); err != nil || q.err != nil || opt.asJSON {
 		return r, errors.Join(err, q.err)
 	}
-	r.series = q.ask(9, "series", finishedSweep, "--metric", "test_accuracy", "--trial", fmt.Sprint(min(opt.trials, followedTrials)-1))
-	r.csv = q.ask(1, "results", finishedSweep, "--format", "csv")
+	r.series = q.timeQuery(9, "series", finishedSweep, "--metric", "test_accuracy", "--trial", fmt.Sprint(min(opt.trials, defaultTrialsWithSeries)-1))
+	r.csv = q.timeQuery(1, "results", finishedSweep, "--format", "csv")
 	if r.csvRSS, err = memory(); err != nil || q.err != nil {
 		return r, errors.Join(err, q.err)
 	}
@@ -152,27 +152,27 @@ func (a *commands) benchResults(ctx context.Context, opt resultsOptions) (r resu
 	const turns = 5
 	var alone, questioned time.Duration
 	for i := range turns {
-		took, err := record(ctx, c, fmt.Sprint("alone-", i))
+		took, err := timeIngestion(ctx, c, fmt.Sprint("alone-", i))
 		if err != nil {
 			return r, err
 		}
 		alone += took
-		stop := q.keepAsking(top, filter, group)
-		took, err = record(ctx, c, fmt.Sprint("questioned-", i))
+		stop := q.startPeriodicQueries(top, filter, group)
+		took, err = timeIngestion(ctx, c, fmt.Sprint("questioned-", i))
 		if err = errors.Join(err, stop()); err != nil {
 			return r, err
 		}
 		questioned += took
 	}
-	r.alone, r.questioned = turns*recordedPoints/alone.Seconds(), turns*recordedPoints/questioned.Seconds()
+	r.ingestRate, r.ingestRateWithQueries = turns*recordedPoints/alone.Seconds(), turns*recordedPoints/questioned.Seconds()
 	return r, nil
 }
 
 // recordedPoints is how many points each measurement of recording sends.
 const recordedPoints = 1_000_000
 
-// record measures how long it takes to record points.
-func record(ctx context.Context, c *underLoad, name string) (time.Duration, error) {
+// timeIngestion measures how long it takes to record points.
+func timeIngestion(ctx context.Context, c *coordinatorProcess, name string) (time.Duration, error) {
 	const attempts = 10
 	name = fmt.Sprintf("%s-%d", name, os.Getpid()) // a kept home has the sweeps and the workers of earlier runs
 	if _, err := c.Submit(ctx, load.Sweep(name, attempts, "true")); err != nil {
@@ -189,23 +189,23 @@ func record(ctx context.Context, c *underLoad, name string) (time.Duration, erro
 // querier asks with the command line, as users do.
 type querier struct {
 	ctx    context.Context
-	c      *underLoad
+	c      *coordinatorProcess
 	memory int64 // of the largest command so far, in bytes
 	err    error // the first error
-	// For keepAsking: how many questions were asked, and how long after it begins the next one is due.
-	turn int
-	wait time.Duration
+	// For startPeriodicQueries: how many questions were asked, and how long after it begins the next one is due.
+	queryCount int
+	wait       time.Duration
 }
 
-// ask returns the median times of a command.
-func (q *querier) ask(times int, args ...string) queryTime {
+// timeQuery returns the median times of a command.
+func (q *querier) timeQuery(times int, args ...string) queryTime {
 	var wall, cpu []float64
 	for range times {
 		before, err := q.c.usage()
 		var took time.Duration
 		var command *os.ProcessState
 		if err == nil {
-			took, command, err = q.run(q.ctx, args)
+			took, command, err = q.runCommand(q.ctx, args)
 		}
 		after, usageErr := q.c.usage()
 		q.err = errors.Join(q.err, err, usageErr)
@@ -221,8 +221,8 @@ func (q *querier) ask(times int, args ...string) queryTime {
 	return queryTime{wall[len(wall)/2], cpu[len(cpu)/2]}
 }
 
-// run runs a command, and returns how long it took.
-func (q *querier) run(ctx context.Context, args []string) (time.Duration, *os.ProcessState, error) {
+// runCommand runs a command, and returns how long it took.
+func (q *querier) runCommand(ctx context.Context, args []string) (time.Duration, *os.ProcessState, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return 0, nil, err
@@ -236,9 +236,9 @@ func (q *querier) run(ctx context.Context, args []string) (time.Duration, *os.Pr
 	return time.Since(begin), cmd.ProcessState, nil
 }
 
-// keepAsking asks one of the questions every second until stop is called. The next call continues the schedule of this one.
+// startPeriodicQueries asks one of the questions every second until stop is called. The next call continues the schedule of this one.
 // So there is a question for every second, however short the calls are.
-func (q *querier) keepAsking(questions ...[]string) (stop func() error) {
+func (q *querier) startPeriodicQueries(questions ...[]string) (stop func() error) {
 	ctx, cancel := context.WithCancel(q.ctx)
 	ended := make(chan error)
 	go func() {
@@ -249,8 +249,8 @@ func (q *querier) keepAsking(questions ...[]string) (stop func() error) {
 			case <-ctx.Done():
 			case <-time.After(time.Until(next)):
 				next = next.Add(time.Second)
-				_, _, err = q.run(ctx, questions[q.turn%len(questions)])
-				q.turn++
+				_, _, err = q.runCommand(ctx, questions[q.queryCount%len(questions)])
+				q.queryCount++
 			}
 		}
 		if ctx.Err() != nil { // it was stopped in the middle of a question

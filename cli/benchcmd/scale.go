@@ -24,8 +24,8 @@ type scaleOptions struct {
 	asJSON               bool
 }
 
-// length returns the duration of the measurement.
-func (opt scaleOptions) length() time.Duration { return time.Duration(opt.seconds) * time.Second }
+// duration returns the duration of the measurement.
+func (opt scaleOptions) duration() time.Duration { return time.Duration(opt.seconds) * time.Second }
 
 // scaleResult is the result; --json prints it as one line.
 type scaleResult struct {
@@ -68,8 +68,8 @@ func (a *commands) runScale(ctx context.Context, opt scaleOptions) error {
 	if opt.workers < 1 || opt.connections < 1 {
 		return fmt.Errorf("--workers %d, --connections %d: must be at least 1", opt.workers, opt.connections)
 	}
-	if opt.length() < time.Second {
-		return fmt.Errorf("--seconds %s: must be at least 1s", opt.length())
+	if opt.duration() < time.Second {
+		return fmt.Errorf("--seconds %s: must be at least 1s", opt.duration())
 	}
 	r, err := a.benchScale(ctx, opt)
 	if err != nil {
@@ -86,18 +86,18 @@ func (a *commands) runScale(ctx context.Context, opt scaleOptions) error {
 }
 
 func (a *commands) benchScale(ctx context.Context, opt scaleOptions) (r scaleResult, err error) {
-	dir, remove, err := a.benchHome()
+	dir, remove, err := a.createBenchHome()
 	if err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, remove()) }()
-	c, err := startUnderLoad(ctx, loadOptions{home: filepath.Join(dir, "home"), profile: opt.profile, encrypted: opt.encrypted})
+	c, err := startCoordinator(ctx, loadOptions{home: filepath.Join(dir, "home"), profile: opt.profile, encrypted: opt.encrypted})
 	if err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, c.stop()) }()
 	if opt.trial > 0 {
-		n := int(float64(opt.workers)*(opt.length().Seconds()+60)/opt.trial.Seconds()) + 2*opt.workers
+		n := int(float64(opt.workers)*(opt.duration().Seconds()+60)/opt.trial.Seconds()) + 2*opt.workers
 		if _, err := c.Submit(ctx, load.Sweep("bench", n, "true")); err != nil {
 			return r, err
 		}
@@ -110,12 +110,12 @@ func (a *commands) benchScale(ctx context.Context, opt scaleOptions) (r scaleRes
 		return r, err
 	}
 	r = scaleResult{Workers: opt.workers, Connections: min(opt.connections, opt.workers), Connect: round3(time.Since(begun).Seconds())}
-	err = a.watchScale(ctx, opt, c, &r)
+	err = a.measureScale(ctx, opt, c, &r)
 	return r, errors.Join(err, stop())
 }
 
-// watchScale measures while the workers are connected.
-func (a *commands) watchScale(ctx context.Context, opt scaleOptions, c *underLoad, r *scaleResult) error {
+// measureScale measures while the workers are connected.
+func (a *commands) measureScale(ctx context.Context, opt scaleOptions, c *coordinatorProcess, r *scaleResult) error {
 	ended := func() (int64, error) {
 		if opt.trial == 0 {
 			return 0, nil
@@ -138,7 +138,7 @@ func (a *commands) watchScale(ctx context.Context, opt scaleOptions, c *underLoa
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(opt.length()):
+	case <-time.After(opt.duration()):
 	}
 	after, err := c.usage()
 	if err != nil {

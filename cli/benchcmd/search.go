@@ -50,7 +50,7 @@ in --methods that swath does not know are passed to the rival.`,
 	f := cmd.Flags()
 	f.IntVar(&opt.compare.Trials, "trials", 100, "trials per search")
 	opt.compare.Parallel = []int{1}
-	f.Var((*counts)(&opt.compare.Parallel), "parallel", "concurrent trials; 1,8 runs both comparisons")
+	f.Var((*intListFlag)(&opt.compare.Parallel), "parallel", "concurrent trials; 1,8 runs both comparisons")
 	f.IntVar(&opt.compare.Seeds, "seeds", 5, "searches per method and problem")
 	f.StringVar(&opt.methods, "methods", "", "methods to compare; METHOD:2 takes two seeds (default random, tpe, bayes and the rival's)")
 	f.StringVar(&opt.rival, "rival", "", "a `command` that runs another search library, to compare with")
@@ -94,10 +94,10 @@ func (a *commands) runSearch(ctx context.Context, opt searchOptions) (err error)
 	return nil
 }
 
-// counts is a flag that takes one integer or a comma-separated list of them.
-type counts []int
+// intListFlag is a flag that takes one integer or a comma-separated list of them.
+type intListFlag []int
 
-func (c *counts) String() string {
+func (c *intListFlag) String() string {
 	words := make([]string, len(*c))
 	for i, n := range *c {
 		words[i] = strconv.Itoa(n)
@@ -106,8 +106,8 @@ func (c *counts) String() string {
 }
 
 // Set is part of pflag's interface.
-func (c *counts) Set(text string) error {
-	var list counts
+func (c *intListFlag) Set(text string) error {
+	var list intListFlag
 	for word := range strings.SplitSeq(text, ",") {
 		n, err := strconv.Atoi(strings.TrimSpace(word))
 		if err != nil {
@@ -120,4 +120,4 @@ func (c *counts) Set(text string) error {
 }
 
 // Type is part of pflag's interface.
-func (c *counts) Type() string { return "int" }
+func (c *intListFlag) Type() string { return "int" }

@@ -65,11 +65,11 @@ func (a *commands) runTrain(ctx context.Context, opt trainOptions) error {
 	if opt.asJSON {
 		return json.NewEncoder(a.Stdout).Encode(r)
 	}
-	a.printBench(r)
+	a.printTrainResult(r)
 	return nil
 }
 
-func (a *commands) printBench(r bench.Result) {
+func (a *commands) printTrainResult(r bench.Result) {
 	on := fmt.Sprintf("%d threads, %s kernels", r.Threads, r.Kernel)
 	if r.Device != "" {
 		on = r.Device

@@ -34,11 +34,11 @@ swath restore.`,
 		Example: `  swath backup sweeps.tar
   swath backup /mnt/nas/swath-$(date +%F).tar --coordinator 127.0.0.1:7420`,
 		Args: app.ExactArgs(1, "the file to write"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.backup(cmd.Context(), args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.writeBackup(cmd.Context(), args[0]) },
 	})
 }
 
-func (a *commands) backup(ctx context.Context, file string) (err error) {
+func (a *commands) writeBackup(ctx context.Context, file string) (err error) {
 	if _, err := os.Lstat(file); !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: %s already exists\nhint: choose another file name", sweeps.ErrConflict, file)
 	}
@@ -70,7 +70,7 @@ func (a *commands) backup(ctx context.Context, file string) (err error) {
 	a.Note("wrote %s (%s)\nhint: to restore it, run `swath restore %s --home DIR`", file, bytesize.Format(info.Size()), command.Quoted(file))
 	a.warnOfSharedCheckpoints(home.SharedInBackup(file), "back up the directory of --shared-checkpoints separately")
 	if a.JSON {
-		return a.PrintJSON(object{"file": file, "bytes": info.Size()})
+		return a.PrintJSON(jsonObject{"file": file, "bytes": info.Size()})
 	}
 	return nil
 }
@@ -127,12 +127,12 @@ func (a *commands) restoreBackup(ctx context.Context, args []string, opt restore
 	case opt.name != "":
 		return fmt.Errorf("%w: --name requires --sweep", sweeps.ErrInvalid)
 	}
-	if err := a.restore(home.Restore, args[0]); err != nil {
+	if err := a.restoreHome(home.Restore, args[0]); err != nil {
 		return err
 	}
 	a.Note("restored the home %s\nhint: to resume its sweeps, run `swath coordinator --home %s`", a.Config.Home, command.Quoted(a.Config.Home))
 	if a.JSON {
-		return a.PrintJSON(object{"home": a.Config.Home})
+		return a.PrintJSON(jsonObject{"home": a.Config.Home})
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func (a *commands) restoreSweep(ctx context.Context, from []string, sweep, name 
 		return err
 	}
 	a.warnOfUnrestoredCheckpoints(ctx, cl, st.Name)
-	err = a.PrintResult(object{"sweep": apijson.FromSweep(st), "backup_time": asOf},
+	err = a.PrintResult(jsonObject{"sweep": apijson.FromSweep(st), "backup_time": asOf},
 		"restored %s from the backup of %s: %s, %s trials ended", st.Name, asOf.Local().Format(time.DateTime), st.State, console.EndedOfTotal(st))
 	if st.Reason != "" && st.Closed {
 		a.Note("%s\nhint: to continue the sweep, run `swath resume %s`", st.Reason, st.Name)
@@ -167,8 +167,8 @@ func (a *commands) restoreSweep(ctx context.Context, from []string, sweep, name 
 	return err
 }
 
-// restore creates the home from a backup, and warns that later revocations are lost.
-func (a *commands) restore(restore func(dir, from string) (asOf time.Time, err error), from string) error {
+// restoreHome creates the home from a backup, and warns that later revocations are lost.
+func (a *commands) restoreHome(restore func(dir, from string) (asOf time.Time, err error), from string) error {
 	asOf, err := restore(a.Config.Home, from)
 	if err == nil && !asOf.IsZero() {
 		a.Warn("users and workers that were revoked after %s have access again\nhint: when the coordinator is running, list them with `swath token ls`, and revoke them again",

@@ -24,5 +24,5 @@ func Commands(a *app.App) []*cobra.Command {
 	}
 }
 
-// object is a small JSON result.
-type object map[string]any
+// jsonObject is a small JSON result.
+type jsonObject map[string]any

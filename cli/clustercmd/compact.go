@@ -24,11 +24,11 @@ and after. Stop the coordinator first. The disk needs room for a copy of the lar
 the command loses no data.`,
 		Example: `  swath compact`,
 		Args:    app.ExactArgs(0, "no arguments"),
-		RunE:    func(*cobra.Command, []string) error { return a.compact() },
+		RunE:    func(*cobra.Command, []string) error { return a.compactHome() },
 	})
 }
 
-func (a *commands) compact() error {
+func (a *commands) compactHome() error {
 	if login := a.Config.SSHLogin(); login != "" {
 		return fmt.Errorf("swath compact works only on this machine, but you are logged in to %s\nhint: run it on that host, or add --home %s", login, a.Config.Home)
 	}
@@ -50,7 +50,7 @@ func (a *commands) compact() error {
 	}
 	done, err := home.Compact(a.Config.Home)
 	for _, c := range done {
-		err = errors.Join(err, a.PrintResult(object{"file": c.File, "bytes_before": c.Before, "bytes_after": c.After},
+		err = errors.Join(err, a.PrintResult(jsonObject{"file": c.File, "bytes_before": c.Before, "bytes_after": c.After},
 			"%s: %s before, %s after", c.File, bytesize.Format(c.Before), bytesize.Format(c.After)))
 	}
 	if errors.Is(err, sweeps.ErrConflict) {

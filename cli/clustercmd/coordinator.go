@@ -58,7 +58,7 @@ commands.`,
 
 // runCoordinator restores the home directory if requested, and serves it.
 func (a *commands) runCoordinator(ctx context.Context, opt coordinatorOptions) error {
-	reach, err := server.IsExposed(a.Config.Listen)
+	isExposed, err := server.IsExposed(a.Config.Listen)
 	if err != nil {
 		return err
 	}
@@ -67,18 +67,18 @@ func (a *commands) runCoordinator(ctx context.Context, opt coordinatorOptions) e
 		if err := home.CheckAdvertised(a.host.Advertise); err != nil {
 			return err
 		}
-		reach = true // a router on this machine may forward to a loopback address
+		isExposed = true // a router on this machine may forward to a loopback address
 	}
 	if opt.restore != "" && !home.Exists(a.Config.Home) {
-		if err := a.restore(home.TakeOver, opt.restore); err != nil {
+		if err := a.restoreHome(home.TakeOver, opt.restore); err != nil {
 			return err
 		}
 	}
 	a.host.Restored = opt.restore
-	return a.coordinate(ctx, reach && !a.host.Insecure, opt.flags)
+	return a.serveCoordinator(ctx, isExposed && !a.host.Insecure, opt.flags)
 }
 
-func (a *commands) coordinate(ctx context.Context, members bool, flags *pflag.FlagSet) error {
+func (a *commands) serveCoordinator(ctx context.Context, members bool, flags *pflag.FlagSet) error {
 	defer console.SurviveBrokenPipe()()
 	launcher, err := a.launcherOptions(flags)
 	if err != nil {
@@ -97,7 +97,7 @@ func (a *commands) coordinate(ctx context.Context, members bool, flags *pflag.Fl
 	if err != nil {
 		a.Warn("other machines that share the home cannot stop this coordinator: %v", err)
 	}
-	ready := object{"event": "ready", "address": s.Addr, "home": a.Config.Home}
+	ready := jsonObject{"event": "ready", "address": s.Addr, "home": a.Config.Home}
 	if url := home.PageAddress(a.Config.Home); url != "" {
 		ready["page"] = url
 	}
@@ -121,7 +121,7 @@ func (a *commands) coordinate(ctx context.Context, members bool, flags *pflag.Fl
 	if join != "" && !a.JSON {
 		fmt.Fprintln(a.Stdout, join)
 	}
-	if err := tellSystemd("READY=1"); err != nil {
+	if err := notifySystemd("READY=1"); err != nil {
 		a.Warn("cannot notify systemd that the coordinator is ready: %s", err)
 	}
 	stopCollecting, stopLauncher := a.host.CollectHandovers(ctx, s, log), a.startLauncher(ctx, s, launcher)
@@ -135,8 +135,8 @@ func (a *commands) coordinate(ctx context.Context, members bool, flags *pflag.Fl
 	return s.Wait(serving)
 }
 
-// tellSystemd sends a message to systemd, if it started this process as a service of Type=notify.
-func tellSystemd(message string) error {
+// notifySystemd sends a message to systemd, if it started this process as a service of Type=notify.
+func notifySystemd(message string) error {
 	socket := os.Getenv("NOTIFY_SOCKET")
 	if socket == "" {
 		return nil

@@ -44,8 +44,8 @@ func (a *commands) dataLsCommand() *cobra.Command {
 				return err
 			}
 			if a.JSON {
-				return app.PrintJSONLines(a.App, list, func(e data.Entry) object {
-					return object{
+				return app.PrintJSONLines(a.App, list, func(e data.Entry) jsonObject {
+					return jsonObject{
 						"name": e.Name, "present": e.Present, "train": e.Train, "test": e.Test, "bytes": e.Bytes, "path": e.Path,
 						"description": e.Description, "problem": e.Problem,
 					}
@@ -61,14 +61,14 @@ func (a *commands) dataLsCommand() *cobra.Command {
 				if e.Problem != "" {
 					there = "broken: " + e.Problem
 				}
-				fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", e.Name, there, orDash(e.Train), orDash(e.Test), console.ByteSize(e.Bytes), cmp.Or(e.Path, "-"), e.Description)
+				fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", e.Name, there, countOrDash(e.Train), countOrDash(e.Test), console.ByteSize(e.Bytes), cmp.Or(e.Path, "-"), e.Description)
 			}
 			return w.Flush()
 		},
 	})
 }
 
-func orDash(n int) string {
+func countOrDash(n int) string {
 	if n == 0 {
 		return "-"
 	}
@@ -93,25 +93,25 @@ For afhq, the dog faces of the DCGAN sweeps, it names the authors' download and 
 		Example: `  swath data fetch cifar10
   swath data fetch cifar10 --url https://mirror.example/cifar-10-binary.tar.gz`,
 		Args: app.ExactArgs(1, "one dataset"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.fetch(cmd.Context(), args[0], opt) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.fetchDataset(cmd.Context(), args[0], opt) },
 	}
 	cmd.Flags().StringVar(&opt.url, "url", "", "download from this `URL` instead of the published source")
 	cmd.Flags().StringVar(&opt.sha256, "sha256", "", "expect this `CHECKSUM` instead of the published one")
 	return a.WithJSON("one object", cmd)
 }
 
-func (a *commands) fetch(ctx context.Context, name string, opt dataFetchOptions) error {
+func (a *commands) fetchDataset(ctx context.Context, name string, opt dataFetchOptions) error {
 	if strings.EqualFold(strings.TrimPrefix(name, "folder:"), data.AFHQ) {
 		return a.unpackAFHQ(ctx, opt)
 	}
 	p := console.NewDownload(a.Stderr, name)
 	o := fetch.Options{URL: opt.url, SHA256: opt.sha256, Progress: p.Update, Space: fileio.Space}
 	r, err := fetch.Fetch(ctx, name, a.Config.Data, o)
-	for said := false; errors.Is(err, fileio.ErrLocked) && ctx.Err() == nil; said = true {
-		if !said {
+	for announced := false; errors.Is(err, fileio.ErrLocked) && ctx.Err() == nil; announced = true {
+		if !announced {
 			a.Note("another process is downloading %s; waiting for it", name)
 		}
-		pause(ctx, time.Second)
+		sleepUnlessDone(ctx, time.Second)
 		r, err = fetch.Fetch(ctx, name, a.Config.Data, o)
 	}
 	p.End()
@@ -132,7 +132,7 @@ func (a *commands) fetch(ctx context.Context, name string, opt dataFetchOptions)
 		}
 		a.Warn("the files were downloaded, but the trainers cannot read them: %v", err)
 	}
-	return a.PrintResult(object{"name": name, "path": r.Path, "bytes_downloaded": r.Downloaded}, "%s", r.Path)
+	return a.PrintResult(jsonObject{"name": name, "path": r.Path, "bytes_downloaded": r.Downloaded}, "%s", r.Path)
 }
 
 func (a *commands) unpackAFHQ(ctx context.Context, opt dataFetchOptions) error {
@@ -149,5 +149,5 @@ func (a *commands) unpackAFHQ(ctx context.Context, opt dataFetchOptions) error {
 	} else if err != nil {
 		return err
 	}
-	return a.PrintResult(object{"name": data.AFHQ, "path": dir, "bytes_downloaded": 0}, "%s", dir)
+	return a.PrintResult(jsonObject{"name": data.AFHQ, "path": dir, "bytes_downloaded": 0}, "%s", dir)
 }

@@ -35,13 +35,13 @@ speed of both. A GPU that fails this self-check is a warning.`,
 		Example: `  swath doctor
   swath doctor --coordinator 127.0.0.1:7420`,
 		Args: app.ExactArgs(0, "no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.doctor(cmd.Context()) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.runDoctor(cmd.Context()) },
 	}
 	return a.WithJSON("one line per check", cmd)
 }
 
-// finding is the result of a check.
-type finding struct {
+// checkResult is the result of a check.
+type checkResult struct {
 	Check string `json:"check"`
 	OK    bool   `json:"ok"`
 	Text  string `json:"says"`
@@ -50,40 +50,40 @@ type finding struct {
 	GPU *gpuResult `json:"gpu,omitempty"` // of a self-check
 }
 
-func fine(format string, args ...any) finding {
-	return finding{OK: true, Text: fmt.Sprintf(format, args...)}
+func checkPassed(format string, args ...any) checkResult {
+	return checkResult{OK: true, Text: fmt.Sprintf(format, args...)}
 }
 
-// unsure is a warning: a problem that affects only some uses.
-func unsure(fix, format string, args ...any) finding {
-	return finding{OK: true, Text: fmt.Sprintf(format, args...), Fix: fix}
+// checkWarning is a warning: a problem that affects only some uses.
+func checkWarning(fix, format string, args ...any) checkResult {
+	return checkResult{OK: true, Text: fmt.Sprintf(format, args...), Fix: fix}
 }
 
-func wrong(fix, format string, args ...any) finding {
-	return finding{Text: fmt.Sprintf(format, args...), Fix: fix}
+func checkFailed(fix, format string, args ...any) checkResult {
+	return checkResult{Text: fmt.Sprintf(format, args...), Fix: fix}
 }
 
-func (a *commands) doctor(ctx context.Context) error {
+func (a *commands) runDoctor(ctx context.Context) error {
 	type check struct {
 		name string
-		look func(context.Context) finding
+		run  func(context.Context) checkResult
 	}
 	gpus, gpuErr := gpu.Find(ctx, a.Config.GPUs, os.LookupEnv)
 	checks := []check{
-		{"home", a.checkHome}, {"disk", a.checkDisk}, {"shared dir", a.checkShared}, {"machine", a.checkMachine},
-		{"gpus", func(context.Context) finding { return checkGPUs(gpus, gpuErr) }}, {"python", a.checkPython},
+		{"home", a.checkHome}, {"disk", a.checkDisk}, {"shared dir", a.checkSharedCheckpoints}, {"machine", a.checkMachine},
+		{"gpus", func(context.Context) checkResult { return checkGPUs(gpus, gpuErr) }}, {"python", a.checkPython},
 		{"open files", checkOpenFiles}, {"clock", checkClock}, {"coordinator", a.checkCoordinator},
 	}
-	checker := selfChecker{set: gpus, timeout: selfCheckTimeout, cpu: map[float64]float64{}}
+	checker := gpuSelfChecker{set: gpus, timeout: selfCheckTimeout, cpuMillisByGFLOP: map[float64]float64{}}
 	for _, d := range gpus.Devices { // last, because they take seconds
-		checks = append(checks, check{"self-check", func(ctx context.Context) finding { return checker.check(ctx, d) }})
+		checks = append(checks, check{"self-check", func(ctx context.Context) checkResult { return checker.check(ctx, d) }})
 	}
 	if login := a.Config.SSHLogin(); login != "" {
 		a.Note("checking the coordinator at %s; the other checks are about this machine", login)
 	}
 	bad := false
 	for _, c := range checks {
-		f := c.look(ctx)
+		f := c.run(ctx)
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -116,52 +116,52 @@ func (a *commands) doctor(ctx context.Context) error {
 }
 
 // checkHome checks whether files can be written to the home, or where the home would be created.
-func (a *commands) checkHome(context.Context) finding {
+func (a *commands) checkHome(context.Context) checkResult {
 	dir := fileio.Existing(a.Config.Home)
 	f, err := os.CreateTemp(dir, ".swath-doctor-*")
 	if err != nil {
-		return wrong("choose another home with --home DIR", "%s is not writable: %v", dir, console.WithoutPath(err))
+		return checkFailed("choose another home with --home DIR", "%s is not writable: %v", dir, console.WithoutPath(err))
 	}
 	locks := fileio.TryLock(f)
 	if err := errors.Join(f.Close(), os.Remove(f.Name())); err != nil {
-		return wrong("choose another home with --home DIR", "%s: %v", dir, err)
+		return checkFailed("choose another home with --home DIR", "%s: %v", dir, err)
 	}
 	if locks != nil {
-		return wrong("mount it with file locks (on Lustre, -o flock), or choose another home with --home DIR", "the file system of %s does not support locks: %v", dir, locks)
+		return checkFailed("mount it with file locks (on Lustre, -o flock), or choose another home with --home DIR", "the file system of %s does not support locks: %v", dir, locks)
 	}
 	if !home.Exists(a.Config.Home) {
-		return fine("%s is writable, and has no sweeps yet", a.Config.Home)
+		return checkPassed("%s is writable, and has no sweeps yet", a.Config.Home)
 	}
-	return fine("%s is writable", a.Config.Home)
+	return checkPassed("%s is writable", a.Config.Home)
 }
 
-func (a *commands) checkDisk(context.Context) finding {
+func (a *commands) checkDisk(context.Context) checkResult {
 	free, total, known := fileio.Space(fileio.Existing(a.Config.Home))
 	if !known {
-		return finding{}
+		return checkResult{}
 	}
 	if least := a.Config.DiskReserve.Of(total); free < least {
-		return wrong("free some space, or choose a home on another disk with --home DIR", "only %s are free for the home, and no trial starts below %s",
+		return checkFailed("free some space, or choose a home on another disk with --home DIR", "only %s are free for the home, and no trial starts below %s",
 			bytesize.Format(free), bytesize.Format(least))
 	}
-	return fine("%s of %s are free for the home", bytesize.Format(free), bytesize.Format(total))
+	return checkPassed("%s of %s are free for the home", bytesize.Format(free), bytesize.Format(total))
 }
 
-func (a *commands) checkMachine(context.Context) finding {
+func (a *commands) checkMachine(context.Context) checkResult {
 	offer := a.Config.Resources()
 	if offer.Memory == 0 {
-		return fine("a worker here offers %.4g cores", offer.CPUs)
+		return checkPassed("a worker here offers %.4g cores", offer.CPUs)
 	}
-	return fine("a worker here offers %.4g cores and %s of memory", offer.CPUs, bytesize.Format(offer.Memory))
+	return checkPassed("a worker here offers %.4g cores and %s of memory", offer.CPUs, bytesize.Format(offer.Memory))
 }
 
 // driverFiles maps a file of each GPU driver to the tool that lists its devices.
 var driverFiles = map[string]string{"/dev/nvidiactl": "nvidia-smi", "/dev/kfd": "amd-smi or rocm-smi"}
 
 // checkGPUs judges the result of [gpu.Find].
-func checkGPUs(set gpu.Set, err error) finding {
+func checkGPUs(set gpu.Set, err error) checkResult {
 	if err != nil {
-		return wrong("correct the gpus setting", "%s", console.OneLine(err))
+		return checkFailed("correct the gpus setting", "%s", console.OneLine(err))
 	}
 	var list []sweeps.GPU
 	for _, d := range set.Devices {
@@ -169,32 +169,32 @@ func checkGPUs(set gpu.Set, err error) finding {
 	}
 	switch {
 	case len(list) > 0 && set.Note != "":
-		return fine("%s; %s", console.GPUSummary(list), set.Note)
+		return checkPassed("%s; %s", console.GPUSummary(list), set.Note)
 	case len(list) > 0:
-		return fine("%s", console.GPUSummary(list))
+		return checkPassed("%s", console.GPUSummary(list))
 	case set.Note != "":
-		return wrong("check the output of nvidia-smi or amd-smi", "%s", set.Note)
+		return checkFailed("check the output of nvidia-smi or amd-smi", "%s", set.Note)
 	}
 	for file, tool := range driverFiles {
 		if _, err := os.Stat(file); err == nil && set.Vendor == "" {
-			return wrong("install "+tool+", or add it to PATH", "a GPU driver is installed (%s), but no tool that lists its devices", file)
+			return checkFailed("install "+tool+", or add it to PATH", "a GPU driver is installed (%s), but no tool that lists its devices", file)
 		}
 	}
-	return fine("none")
+	return checkPassed("none")
 }
 
-func (a *commands) checkPython(context.Context) finding {
+func (a *commands) checkPython(context.Context) checkResult {
 	for _, name := range []string{"python", "python3"} {
 		if path, err := exec.LookPath(name); err == nil {
-			return fine("%s", path)
+			return checkPassed("%s", path)
 		}
 	}
-	return unsure("if your training scripts need Python, install it or activate its environment", "neither python nor python3 is in PATH")
+	return checkWarning("if your training scripts need Python, install it or activate its environment", "neither python nor python3 is in PATH")
 }
 
 // checkCoordinator checks the coordinator that the commands would use. If there is none, it checks whether a coordinator
 // could listen.
-func (a *commands) checkCoordinator(ctx context.Context) finding {
+func (a *commands) checkCoordinator(ctx context.Context) checkResult {
 	if a.Config.SSHLogin() != "" {
 		cl, err := a.Config.Connect(ctx, home.ToChange)
 		if err == nil {
@@ -203,9 +203,9 @@ func (a *commands) checkCoordinator(ctx context.Context) finding {
 		}
 		if err != nil {
 			m := app.ParseMessage(console.OneLine(err))
-			return wrong(strings.ReplaceAll(m.Hint, "\n", "; "), "%s", m.Message)
+			return checkFailed(strings.ReplaceAll(m.Hint, "\n", "; "), "%s", m.Message)
 		}
-		return a.checkResponding(ctx, cl)
+		return a.checkRunningCoordinator(ctx, cl)
 	}
 	addr := a.Config.Coordinator
 	if home.IsSSH(addr) { // --home overrides it
@@ -214,40 +214,40 @@ func (a *commands) checkCoordinator(ctx context.Context) finding {
 	if addr == "" && home.InUse(a.Config.Home) {
 		addr = home.Address(a.Config.Home)
 		if addr == "" {
-			return wrong("try again, or stop that process", "another swath process is using the home %s, but its address is unknown", a.Config.Home)
+			return checkFailed("try again, or stop that process", "another swath process is using the home %s, but its address is unknown", a.Config.Home)
 		}
 	}
 	if addr != "" {
 		cl, err := a.Config.Dial(addr)
 		if err != nil {
-			return wrong("use --coordinator HOST:PORT", "%s", console.OneLine(err))
+			return checkFailed("use --coordinator HOST:PORT", "%s", console.OneLine(err))
 		}
 		defer cl.Close()
 		if answers, refusal := cl.Answers(ctx); !answers {
-			return wrong("start it with `swath coordinator`, or give its address with --coordinator HOST:PORT", "no coordinator responds at %s", addr)
+			return checkFailed("start it with `swath coordinator`, or give its address with --coordinator HOST:PORT", "no coordinator responds at %s", addr)
 		} else if errors.Is(refusal, wire.ErrClock) {
-			return wrong("synchronize the clocks of both machines with NTP", "%s", console.OneLine(refusal))
+			return checkFailed("synchronize the clocks of both machines with NTP", "%s", console.OneLine(refusal))
 		}
-		return a.checkResponding(ctx, cl)
+		return a.checkRunningCoordinator(ctx, cl)
 	}
 	listen := cmp.Or(a.Config.Listen, home.DefaultAddress)
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
-		return wrong("choose another address with --listen HOST:PORT, or if a coordinator is listening there, select it with --coordinator",
+		return checkFailed("choose another address with --listen HOST:PORT, or if a coordinator is listening there, select it with --coordinator",
 			"a coordinator cannot listen on %s: %s", listen, strings.TrimPrefix(err.Error(), "listen tcp "+listen+": "))
 	}
 	_ = l.Close() // nobody was served
-	return fine("no coordinator is running on the home; a new one can listen on %s", listen)
+	return checkPassed("no coordinator is running on the home; a new one can listen on %s", listen)
 }
 
-// checkResponding checks the state and the version of a coordinator that responds.
-func (a *commands) checkResponding(ctx context.Context, cl *home.Client) finding {
+// checkRunningCoordinator checks the state and the version of a coordinator that responds.
+func (a *commands) checkRunningCoordinator(ctx context.Context, cl *home.Client) checkResult {
 	addr := cl.Addr
 	if notes, _ := cl.Notes(ctx); len(notes) > 0 {
-		return wrong("fix that on the coordinator's machine", "a coordinator responds at %s, but %s", addr, strings.Join(notes, "; "))
+		return checkFailed("fix that on the coordinator's machine", "a coordinator responds at %s, but %s", addr, strings.Join(notes, "; "))
 	}
 	if problem, _ := cl.SharedProblem(ctx); problem != "" {
-		return unsure("mount it there, unless only the workers should have it", "a coordinator responds at %s, but %s", addr, problem)
+		return checkWarning("mount it there, unless only the workers should have it", "a coordinator responds at %s, but %s", addr, problem)
 	}
 	this := home.ThisBuild(a.Version)
 	build := this
@@ -257,7 +257,7 @@ func (a *commands) checkResponding(ctx context.Context, cl *home.Client) finding
 		build = home.Running(a.Config.Home).Build
 	}
 	if order, known := build.Compare(this); known && order < 0 {
-		return unsure("restart it with this version; if swath up started it, repeat that command", "a coordinator responds at %s, but runs %s", addr, build)
+		return checkWarning("restart it with this version; if swath up started it, repeat that command", "a coordinator responds at %s, but runs %s", addr, build)
 	}
-	return fine("a coordinator responds at %s", addr)
+	return checkPassed("a coordinator responds at %s", addr)
 }

@@ -29,28 +29,28 @@ type gpuResult struct {
 	StepGFLOP float64 `json:"step_gflop,omitempty"`
 }
 
-// selfChecker runs the self-check of the built-in trainers on one GPU after another. A failure is only a warning: the check
+// gpuSelfChecker runs the self-check of the built-in trainers on one GPU after another. A failure is only a warning: the check
 // exercises swath's own kernels, which training scripts do not use.
-type selfChecker struct {
-	set     gpu.Set
-	timeout time.Duration
-	hung    int                 // GPUs in a row that did not respond
-	cpu     map[float64]float64 // milliseconds per step on the CPU, by the step's GFLOP
+type gpuSelfChecker struct {
+	set                 gpu.Set
+	timeout             time.Duration
+	consecutiveTimeouts int                 // GPUs in a row that did not respond
+	cpuMillisByGFLOP    map[float64]float64 // milliseconds per step on the CPU, by the step's GFLOP
 }
 
-func (c *selfChecker) check(ctx context.Context, d gpu.Device) finding {
+func (c *gpuSelfChecker) check(ctx context.Context, d gpu.Device) checkResult {
 	const scope = "this affects only the built-in trainers, which can use device: cpu"
 	name := fmt.Sprintf("GPU %d", d.Index)
 	if d.Model != "" {
 		name += " (" + d.Model + ")"
 	}
 	r := &gpuResult{Index: d.Index, ID: d.ID, Model: d.Model}
-	with := func(result string, f finding) finding {
+	with := func(result string, f checkResult) checkResult {
 		r.Result, f.GPU = result, r
 		return f
 	}
-	if c.hung >= 2 {
-		return with("skipped", unsure("check the driver", "%s was not checked, because the driver does not respond", name))
+	if c.consecutiveTimeouts >= 2 {
+		return with("skipped", checkWarning("check the driver", "%s was not checked, because the driver does not respond", name))
 	}
 	api := device.CUDA
 	if c.set.Vendor == gpu.AMD {
@@ -60,38 +60,38 @@ func (c *selfChecker) check(ctx context.Context, d gpu.Device) finding {
 	defer cancel()
 	speed, err := bench.CheckGPU(limited, api, c.set.Env([]sweeps.GPUShare{{GPU: d.ID}}))
 	if errors.Is(err, context.DeadlineExceeded) {
-		c.hung++
-		return with("timeout", unsure("the driver may hang; check the kernel log with dmesg, and reset the GPU", "%s did not finish within %s", name, c.timeout))
+		c.consecutiveTimeouts++
+		return with("timeout", checkWarning("the driver may hang; check the kernel log with dmesg, and reset the GPU", "%s did not finish within %s", name, c.timeout))
 	}
-	c.hung = 0
+	c.consecutiveTimeouts = 0
 	switch {
 	case errors.Is(err, trainer.ErrWrongResults):
-		return with("wrong", unsure("the built-in trainers refuse this GPU, and can use device: cpu; if other programs compute correctly on it, report this as a bug in swath",
+		return with("wrong", checkWarning("the built-in trainers refuse this GPU, and can use device: cpu; if other programs compute correctly on it, report this as a bug in swath",
 			"%s failed: %s", name, console.OneLine(err)))
 	case errors.Is(err, device.ErrUnusable):
-		return with("unusable", unsure(scope, "%s cannot be opened: %s", name, strings.TrimPrefix(console.OneLine(err), device.ErrUnusable.Error()+": ")))
+		return with("unusable", checkWarning(scope, "%s cannot be opened: %s", name, strings.TrimPrefix(console.OneLine(err), device.ErrUnusable.Error()+": ")))
 	case err != nil:
-		return with("error", unsure("try again when the GPU is idle; "+scope, "%s could not be checked: %s", name, console.OneLine(err)))
+		return with("error", checkWarning("try again when the GPU is idle; "+scope, "%s could not be checked: %s", name, console.OneLine(err)))
 	}
 	r.StepMS = speed.StepMS
 	r.StepGFLOP = speed.StepGFLOP
-	r.CPUStepMS = c.onCPU(ctx, speed)
+	r.CPUStepMS = c.cpuStepMillis(ctx, speed)
 	text := fmt.Sprintf("%s computes correctly; a ViT step of %.3g GFLOP takes %.1f ms", name, r.StepGFLOP, r.StepMS)
 	if r.CPUStepMS > 0 {
 		text += fmt.Sprintf(", and %.1f ms on the CPU", r.CPUStepMS)
 	}
-	return with("passed", fine("%s", text))
+	return with("passed", checkPassed("%s", text))
 }
 
-// onCPU returns the milliseconds that the same step takes on the CPU; 0 if the CPU is too slow to measure it.
-func (c *selfChecker) onCPU(ctx context.Context, speed bench.Speed) float64 {
-	if _, known := c.cpu[speed.StepGFLOP]; !known {
+// cpuStepMillis returns the milliseconds that the same step takes on the CPU; 0 if the CPU is too slow to measure it.
+func (c *gpuSelfChecker) cpuStepMillis(ctx context.Context, speed bench.Speed) float64 {
+	if _, known := c.cpuMillisByGFLOP[speed.StepGFLOP]; !known {
 		ctx, cancel := context.WithTimeout(ctx, c.timeout)
 		defer cancel()
-		c.cpu[speed.StepGFLOP] = 0
+		c.cpuMillisByGFLOP[speed.StepGFLOP] = 0
 		if cpu, err := speed.OnCPU(ctx); err == nil {
-			c.cpu[speed.StepGFLOP] = cpu.StepMS
+			c.cpuMillisByGFLOP[speed.StepGFLOP] = cpu.StepMS
 		}
 	}
-	return c.cpu[speed.StepGFLOP]
+	return c.cpuMillisByGFLOP[speed.StepGFLOP]
 }

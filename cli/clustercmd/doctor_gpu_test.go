@@ -13,7 +13,7 @@ import (
 func TestSelfCheckOfDoctor(t *testing.T) {
 	devicetest.Emulator(t, "../../trainer/device")
 	t.Setenv("SWATH_CUDA_HANGS", "GPU-hangs")
-	checker := selfChecker{set: gpu.Set{Vendor: gpu.NVIDIA}, cpu: map[float64]float64{}}
+	checker := gpuSelfChecker{set: gpu.Set{Vendor: gpu.NVIDIA}, cpuMillisByGFLOP: map[float64]float64{}}
 	for _, c := range []struct{ id, fault, capability, result, text string }{
 		{"GPU-hangs", "", "86", "timeout", "did not finish"},
 		{"GPU-a", "", "86", "passed", "on the CPU"},

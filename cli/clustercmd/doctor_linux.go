@@ -7,30 +7,30 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// leastFiles is how many open files a process should be allowed. A coordinator needs one for each worker and user, and
+// minOpenFiles is how many open files a process should be allowed. A coordinator needs one for each worker and user, and
 // a worker needs several for each trial.
-const leastFiles = 4096
+const minOpenFiles = 4096
 
-func checkOpenFiles(context.Context) finding {
+func checkOpenFiles(context.Context) checkResult {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
-		return finding{}
+		return checkResult{}
 	}
-	if limit.Max < leastFiles {
-		return unsure("raise it with `ulimit -Hn 65536` as root, or with LimitNOFILE= in the systemd unit", "a process may open %d files, which may be too few if you run many workers or trials", limit.Max)
+	if limit.Max < minOpenFiles {
+		return checkWarning("raise it with `ulimit -Hn 65536` as root, or with LimitNOFILE= in the systemd unit", "a process may open %d files, which may be too few if you run many workers or trials", limit.Max)
 	}
-	return fine("a process may open %d files", limit.Max)
+	return checkPassed("a process may open %d files", limit.Max)
 }
 
 // checkClock asks the kernel whether the clock is synchronized. Times in results come from the machine that ran the
 // trial.
-func checkClock(context.Context) finding {
+func checkClock(context.Context) checkResult {
 	var t unix.Timex
 	if _, err := unix.Adjtimex(&t); err != nil {
-		return finding{} // some containers do not allow the call
+		return checkResult{} // some containers do not allow the call
 	}
 	if t.Status&unix.STA_UNSYNC != 0 {
-		return unsure("enable NTP, for example with `timedatectl set-ntp true`", "the clock is not synchronized; if you use several machines, their timestamps may disagree")
+		return checkWarning("enable NTP, for example with `timedatectl set-ntp true`", "the clock is not synchronized; if you use several machines, their timestamps may disagree")
 	}
-	return fine("the clock is synchronized")
+	return checkPassed("the clock is synchronized")
 }

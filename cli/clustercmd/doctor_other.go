@@ -6,6 +6,6 @@ import "context"
 
 // Other systems have no simple way to check this.
 
-func checkOpenFiles(context.Context) finding { return finding{} }
+func checkOpenFiles(context.Context) checkResult { return checkResult{} }
 
-func checkClock(context.Context) finding { return finding{} }
+func checkClock(context.Context) checkResult { return checkResult{} }

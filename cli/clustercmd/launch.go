@@ -28,11 +28,11 @@ import (
 
 // queueOptions are the flags of swath launch.
 type queueOptions struct {
-	limit, slots int
-	idle         time.Duration
-	workDir      string
-	dryRun, once bool
-	args         []string // for the scheduler's commands
+	maxJobs, slots int
+	idleExit       time.Duration
+	workDir        string
+	dryRun, once   bool
+	args           []string // for the scheduler's commands
 
 	// The fields below are set by each launcher, not by flags.
 	sharedToken bool         // the scheduler may restart a job on another node, where a single-use token would be spent; it keeps the token private
@@ -69,9 +69,9 @@ background, where it survives a logout.`,
 }
 
 func (opt *queueOptions) addFlags(f *pflag.FlagSet) {
-	f.IntVar(&opt.limit, "max", 10, "maximum number of concurrent jobs")
+	f.IntVar(&opt.maxJobs, "max", 10, "maximum number of concurrent jobs")
 	f.IntVar(&opt.slots, "slots", 1, "concurrent trials per worker")
-	f.DurationVar(&opt.idle, "idle-exit", time.Minute, "idle time after which a worker exits")
+	f.DurationVar(&opt.idleExit, "idle-exit", time.Minute, "idle time after which a worker exits")
 	f.StringArray("label", nil, "add the label `NAME=VALUE` to the workers, which a sweep file can select with requires; repeatable")
 	f.StringVar(&opt.workDir, "workdir", "", "run trials in `DIR` if the submitter's directory does not exist on a worker's machine")
 	f.BoolVar(&opt.once, "once", false, "submit the missing jobs and exit, for example from cron")
@@ -79,7 +79,7 @@ func (opt *queueOptions) addFlags(f *pflag.FlagSet) {
 }
 
 func (opt *queueOptions) check() error {
-	if opt.limit < 1 || opt.slots < 1 {
+	if opt.maxJobs < 1 || opt.slots < 1 {
 		return errors.New("--max and --slots must be at least 1")
 	}
 	return nil
@@ -118,7 +118,7 @@ no trial needs them, or if they have an outdated image or pod template.`,
 		Example: `  swath launch kubernetes --image registry.lab/train:7 --max 20 -- --namespace=lab
   swath launch kubernetes --image registry.lab/train:7 --pod pod.yaml --dry-run`,
 		Args: onlyAfterDashes("kubectl"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.kubernetes(cmd.Context(), args, opt) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.launchKubernetes(cmd.Context(), args, opt) },
 	}
 	opt.addFlags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.image, "image", "", "container `IMAGE` with swath and the trials' dependencies")
@@ -128,8 +128,8 @@ no trial needs them, or if they have an outdated image or pod template.`,
 	return a.WithJSON("one line per kind of job with --dry-run", cmd)
 }
 
-// kubernetes starts workers as Kubernetes jobs. args are passed to kubectl.
-func (a *commands) kubernetes(ctx context.Context, args []string, opt kubernetesOptions) error {
+// launchKubernetes starts workers as Kubernetes jobs. args are passed to kubectl.
+func (a *commands) launchKubernetes(ctx context.Context, args []string, opt kubernetesOptions) error {
 	opt.args = args
 	if opt.image == "" {
 		return errors.New("--image is required\nhint: use a container image with swath and the trials' dependencies (packaging/Containerfile shows how to add swath)")
@@ -151,7 +151,7 @@ func (a *commands) kubernetes(ctx context.Context, args []string, opt kubernetes
 	}
 	opt.ownGPUs, opt.sharedToken = queue.Pod.HasGPUs(queue.GPU), true // an evicted pod is replaced
 	return a.runLauncher(ctx, "kubernetes", opt.queueOptions, func(c *cluster) (launch.Queue, error) {
-		queue.Name, queue.Worker = c.name, append([]string{"swath"}, c.worker...)
+		queue.Name, queue.Worker = c.name, append([]string{"swath"}, c.workerArgs...)
 		if !opt.dryRun {
 			if err := queue.Check(ctx); err != nil {
 				return nil, fmt.Errorf("validate the job with kubectl: %w", err)
@@ -163,7 +163,7 @@ func (a *commands) kubernetes(ctx context.Context, args []string, opt kubernetes
 
 // runLauncher runs `swath launch KIND` with the queue that newQueue returns.
 func (a *commands) runLauncher(ctx context.Context, kind string, opt queueOptions, newQueue func(*cluster) (launch.Queue, error)) error {
-	c, err := a.cluster(ctx, kind, opt)
+	c, err := a.prepareCluster(ctx, kind, opt)
 	if err != nil {
 		return err
 	}
@@ -173,23 +173,23 @@ func (a *commands) runLauncher(ctx context.Context, kind string, opt queueOption
 		return err
 	}
 	if opt.dryRun {
-		return a.showJobs(ctx, c.cl, queue, opt)
+		return a.printPlannedJobs(ctx, c.cl, queue, opt)
 	}
 	return a.autoscale(ctx, c, queue, opt)
 }
 
 // cluster is what all kinds of cluster need.
 type cluster struct {
-	cl     *home.Client
-	kind   string
-	name   string   // of the home
-	dir    string   // in the swath home, for the files of this kind of launcher; "name", "token", "tokens" and "jobs" are taken
-	worker []string // the command line of a worker, without the program's name
-	addr   string   // of the coordinator, for workers
+	cl         *home.Client
+	kind       string
+	name       string   // of the home
+	dir        string   // in the swath home, for the files of this kind of launcher; "name", "token", "tokens" and "jobs" are taken
+	workerArgs []string // the command line of a worker, without the program's name
+	addr       string   // of the coordinator, for workers
 }
 
-// cluster prepares the directory, the command line and the token for jobs of a kind.
-func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (*cluster, error) {
+// prepareCluster prepares the directory, the command line and the token for jobs of a kind.
+func (a *commands) prepareCluster(ctx context.Context, kind string, opt queueOptions) (*cluster, error) {
 	if err := opt.check(); err != nil {
 		return nil, err
 	}
@@ -217,20 +217,20 @@ func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (
 	if server.IsLoopbackAddress(addr) {
 		a.Warn("other machines cannot reach the coordinator at %s\nhint: start it with --listen 0.0.0.0:7420", addr)
 	}
-	c := &cluster{cl: cl, kind: kind, name: name, dir: dir, addr: addr, worker: []string{
-		"worker", "--coordinator", addr, "--slots", strconv.Itoa(opt.slots), "--idle-exit", opt.idle.String(),
+	c := &cluster{cl: cl, kind: kind, name: name, dir: dir, addr: addr, workerArgs: []string{
+		"worker", "--coordinator", addr, "--slots", strconv.Itoa(opt.slots), "--idle-exit", opt.idleExit.String(),
 	}}
 	if opt.workDir != "" {
-		c.worker = append(c.worker, "--workdir", opt.workDir)
+		c.workerArgs = append(c.workerArgs, "--workdir", opt.workDir)
 	}
 	for _, l := range a.Config.Labels {
-		c.worker = append(c.worker, "--label", l)
+		c.workerArgs = append(c.workerArgs, "--label", l)
 	}
 	return c, nil
 }
 
-// tokens lists the coordinator's tokens, which also shows whether this user may create them.
-func (c *cluster) tokens(ctx context.Context) ([]sweeps.JoinToken, error) {
+// listTokens lists the coordinator's tokens, which also shows whether this user may create them.
+func (c *cluster) listTokens(ctx context.Context) ([]sweeps.JoinToken, error) {
 	tokens, _, err := c.cl.Access(ctx)
 	if errors.Is(err, sweeps.ErrForbidden) {
 		return nil, fmt.Errorf("%w: launching workers requires the admin role, because it creates their tokens\nhint: run the launcher in the coordinator's swath home, or log in with an admin token", sweeps.ErrForbidden)
@@ -238,8 +238,8 @@ func (c *cluster) tokens(ctx context.Context) ([]sweeps.JoinToken, error) {
 	return tokens, err
 }
 
-// token returns the token for the next job. A shared token serves all jobs of half a month, or cron would create thousands.
-func (c *cluster) token(ctx context.Context, shared bool) (none autoscale.Token, err error) {
+// jobToken returns the token for the next job. A shared token serves all jobs of half a month, or cron would create thousands.
+func (c *cluster) jobToken(ctx context.Context, shared bool) (none autoscale.Token, err error) {
 	const life = 30 * 24 * time.Hour
 	if !c.cl.Member {
 		return none, nil
@@ -250,7 +250,7 @@ func (c *cluster) token(ctx context.Context, shared bool) (none autoscale.Token,
 	}
 	file := filepath.Join(c.dir, "token")
 	var kept struct{ ID, Secret string }
-	tokens, err := c.tokens(ctx)
+	tokens, err := c.listTokens(ctx)
 	if err != nil {
 		return none, err
 	}
@@ -285,13 +285,13 @@ func (a *commands) launchSlurm(ctx context.Context, opt queueOptions) error {
 	return a.runLauncher(ctx, "slurm", opt, func(c *cluster) (launch.Queue, error) {
 		queue.Name = c.name
 		queue.Dir = c.dir
-		queue.Worker = slices.Concat([]string{program}, c.worker, []string{"--data", a.Config.Data})
+		queue.Worker = slices.Concat([]string{program}, c.workerArgs, []string{"--data", a.Config.Data})
 		return queue, nil
 	})
 }
 
-// showJobs prints the jobs that would be submitted, each kind once.
-func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Queue, opt queueOptions) error {
+// printPlannedJobs prints the jobs that would be submitted, each kind once.
+func (a *commands) printPlannedJobs(ctx context.Context, cl *home.Client, queue launch.Queue, opt queueOptions) error {
 	demands, unmet, err := autoscale.Demands(ctx, cl.Client, queue, opt.slots, a.Config.WorkerLabels(), nil)
 	if err != nil {
 		return err
@@ -303,7 +303,7 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 		a.Note("no trials are waiting for a worker")
 	}
 	counts := map[launch.Need]int{}
-	missing := launch.Policy{Slots: opt.slots, Limit: opt.limit}.Decide(demands, nil).Submit
+	missing := launch.Policy{Slots: opt.slots, Limit: opt.maxJobs}.Decide(demands, nil).Submit
 	for _, d := range missing {
 		counts[d.Need]++
 	}
@@ -313,7 +313,7 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 			if err != nil {
 				return err
 			}
-			result := object{"sweep": d.Sweep, "count": n, "job": job, "note": d.Note}
+			result := jsonObject{"sweep": d.Sweep, "count": n, "job": job, "note": d.Note}
 			if err := a.PrintResult(result, "# jobs for %s: %d\n%s", d.Sweep, n, strings.TrimSuffix(job, "\n")); err != nil {
 				return err
 			}
@@ -331,18 +331,18 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 
 func (a *commands) autoscale(ctx context.Context, c *cluster, queue launch.Queue, opt queueOptions) error {
 	if c.cl.Member {
-		if _, err := c.tokens(ctx); err != nil {
+		if _, err := c.listTokens(ctx); err != nil {
 			return err
 		}
 	}
 	options := autoscale.Options{
-		Kind: c.kind, Name: c.name, Slots: opt.slots, Limit: opt.limit, Labels: a.Config.WorkerLabels(), OwnGPUs: opt.ownGPUs,
-		Token:    func(ctx context.Context) (autoscale.Token, error) { return c.token(ctx, opt.sharedToken) },
+		Kind: c.kind, Name: c.name, Slots: opt.slots, Limit: opt.maxJobs, Labels: a.Config.WorkerLabels(), OwnGPUs: opt.ownGPUs,
+		Token:    func(ctx context.Context) (autoscale.Token, error) { return c.jobToken(ctx, opt.sharedToken) },
 		TokenDir: filepath.Join(c.dir, "tokens"),
 		Now:      console.Now, Note: a.Note, Message: console.OneLine,
 	}
 	if opt.server != nil {
-		a.keepLaunching(ctx, c, queue, options)
+		a.autoscaleWithRestarts(ctx, c, queue, options)
 		return nil
 	}
 	scaler := autoscale.New(c.cl.Client, queue, options)

@@ -47,7 +47,7 @@ ADAPTER is a program with three commands. The source repository has examples in 
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			opt.args = args[1:]
-			return a.launchWith(cmd.Context(), args[0], limit, opt)
+			return a.launchWithAdapter(cmd.Context(), args[0], limit, opt)
 		},
 	}
 	opt.addFlags(cmd.Flags())
@@ -55,7 +55,7 @@ ADAPTER is a program with three commands. The source repository has examples in 
 	return a.WithJSON("one line per kind of job with --dry-run", cmd)
 }
 
-func (a *commands) launchWith(ctx context.Context, name string, limit time.Duration, opt queueOptions) error {
+func (a *commands) launchWithAdapter(ctx context.Context, name string, limit time.Duration, opt queueOptions) error {
 	if limit != 0 && limit < time.Minute {
 		return fmt.Errorf("--time %s: must be at least 1m", limit)
 	}
@@ -75,7 +75,7 @@ func (a *commands) launchWith(ctx context.Context, name string, limit time.Durat
 	return a.runLauncher(ctx, kind, opt, func(c *cluster) (launch.Queue, error) {
 		return launch.Adapter{
 			Program: adapter, Args: opt.args, Name: c.name, Dir: c.dir, Slots: opt.slots, Time: limit, Grace: a.Config.Grace,
-			Worker: slices.Concat([]string{program}, c.worker, []string{"--data", a.Config.Data}),
+			Worker: slices.Concat([]string{program}, c.workerArgs, []string{"--data", a.Config.Data}),
 		}, nil
 	})
 }

@@ -57,7 +57,7 @@ func (a *commands) startLauncher(ctx context.Context, s *home.Server, opt *queue
 				return
 			}
 			a.Warn("cannot start the launcher, and will try again: %v", err)
-			pause(ctx, time.Minute)
+			sleepUnlessDone(ctx, time.Minute)
 		}
 	}()
 	return func() {
@@ -66,8 +66,8 @@ func (a *commands) startLauncher(ctx context.Context, s *home.Server, opt *queue
 	}
 }
 
-// keepLaunching runs the autoscaler until ctx is done. If that gives up, the next sweep may have the fix, or the cluster may recover.
-func (a *commands) keepLaunching(ctx context.Context, c *cluster, queue launch.Queue, options autoscale.Options) {
+// autoscaleWithRestarts runs the autoscaler until ctx is done. If that gives up, the next sweep may have the fix, or the cluster may recover.
+func (a *commands) autoscaleWithRestarts(ctx context.Context, c *cluster, queue launch.Queue, options autoscale.Options) {
 	const retryAfter = 30 * time.Minute
 	options.InCoordinator = true
 	for ctx.Err() == nil {
@@ -79,7 +79,7 @@ func (a *commands) keepLaunching(ctx context.Context, c *cluster, queue launch.Q
 		a.Warn("%v", err)
 		sshhosts.LauncherFailed.Set(a.Config.Home, true)
 		failed := console.Now()
-		for console.Now().Sub(failed) < retryAfter && pause(ctx, 5*time.Second) {
+		for console.Now().Sub(failed) < retryAfter && sleepUnlessDone(ctx, 5*time.Second) {
 			all, _ := c.cl.Sweeps(ctx) // the next pass asks again
 			if slices.ContainsFunc(all, func(sw *sweeps.SweepStatus) bool { return sw.Created.After(failed) }) {
 				break
@@ -88,8 +88,8 @@ func (a *commands) keepLaunching(ctx context.Context, c *cluster, queue launch.Q
 	}
 }
 
-// pause waits, and reports whether ctx is still alive.
-func pause(ctx context.Context, d time.Duration) bool {
+// sleepUnlessDone waits, and reports whether ctx is still alive.
+func sleepUnlessDone(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
 		return false

@@ -60,7 +60,7 @@ http://127.0.0.1:8265). Ray's token is read from RAY_AUTH_TOKEN, the file in RAY
 
 func (a *commands) launchRay(ctx context.Context, opt rayOptions) (err error) {
 	queue := launch.Ray{Slots: opt.slots, Grace: a.Config.Grace}
-	if queue.Resources, err = rayResources(opt.resources); err != nil {
+	if queue.Resources, err = parseRayResources(opt.resources); err != nil {
 		return err
 	}
 	if opt.runtimeEnv != "" {
@@ -83,13 +83,13 @@ func (a *commands) launchRay(ctx context.Context, opt rayOptions) (err error) {
 		a.Warn("%s runs only on nodes with %s\nhint: for any x86-64 Linux node, %s", opt.binary, need, launch.BuildHint("linux/amd64"))
 	}
 	return a.runLauncher(ctx, "ray", opt.queueOptions, func(c *cluster) (launch.Queue, error) {
-		queue.Name, queue.Worker = c.name, c.worker
+		queue.Name, queue.Worker = c.name, c.workerArgs
 		return queue, nil
 	})
 }
 
-// rayResources parses the values of --resource.
-func rayResources(values []string) (map[string]float64, error) {
+// parseRayResources parses the values of --resource.
+func parseRayResources(values []string) (map[string]float64, error) {
 	resources := map[string]float64{}
 	for _, value := range values {
 		name, text, _ := strings.Cut(value, "=")

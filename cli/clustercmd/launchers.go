@@ -16,14 +16,14 @@ func (a *commands) launchCommand() *cobra.Command {
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		Args:    app.ExactArgs(0, "a subcommand (slurm, kubernetes, ray or with)"),
 	}
-	cmd.AddCommand(a.launchers()...)
+	cmd.AddCommand(a.launcherCommands()...)
 	cmd.AddCommand(sshhosts.HiddenCommands(a.App)...)
 	return cmd
 }
 
-// launchers returns the subcommands of swath launch, one for each kind of scheduler. Each adds the flags of [queueOptions], and passes its
+// launcherCommands returns the subcommands of swath launch, one for each kind of scheduler. Each adds the flags of [queueOptions], and passes its
 // implementation of launch.Queue to runLauncher.
-func (a *commands) launchers() []*cobra.Command {
+func (a *commands) launcherCommands() []*cobra.Command {
 	return []*cobra.Command{
 		a.slurmCommand(),
 		a.kubernetesCommand(),

@@ -42,11 +42,11 @@ in, a used-up or expired token is only a warning.`,
 			case overSSH.Given(), !strings.ContainsAny(args[0], ":/"):
 				return errors.New("expected HOST:PORT/TOKEN without SSH flags, or ssh://HOST\nhint: to log in over SSH, write ssh:// before the host")
 			case !strings.Contains(args[0], "/"):
-				return a.moveLogin(cmd.Context(), strings.TrimSpace(args[0]))
+				return a.changeLoginAddress(cmd.Context(), strings.TrimSpace(args[0]))
 			}
 			addr, i, err := a.Config.JoinWith(cmd.Context(), args[0], sweeps.RoleUser, a.memberName(sweeps.RoleUser))
 			if errors.Is(err, sweeps.ErrUnknown) {
-				return a.keepLogin(cmd.Context(), addr, err)
+				return a.fallBackToExistingLogin(cmd.Context(), addr, err)
 			}
 			if err != nil {
 				return err
@@ -65,12 +65,12 @@ func (a *commands) saveLogin(addr, user string, role sweeps.Role) error {
 	if err := home.SaveLogin(a.Config.Home, addr); err != nil {
 		return err
 	}
-	return a.PrintResult(object{"user": user, "role": role, "coordinator": addr}, "%s is %s of the coordinator at %s", user, article(role), addr)
+	return a.PrintResult(jsonObject{"user": user, "role": role, "coordinator": addr}, "%s is %s of the coordinator at %s", user, roleWithArticle(role), addr)
 }
 
-// keepLogin handles a rejected token. If the coordinator still accepts the home's certificate, the login succeeds, so that a script or
+// fallBackToExistingLogin handles a rejected token. If the coordinator still accepts the home's certificate, the login succeeds, so that a script or
 // an init container can run the same command at every start.
-func (a *commands) keepLogin(ctx context.Context, addr string, rejection error) error {
+func (a *commands) fallBackToExistingLogin(ctx context.Context, addr string, rejection error) error {
 	cl, err := a.Config.Dial(addr)
 	if err != nil {
 		return rejection
@@ -86,8 +86,8 @@ func (a *commands) keepLogin(ctx context.Context, addr string, rejection error) 
 	return a.saveLogin(addr, cl.User(), cl.Role())
 }
 
-// moveLogin changes the address of the last login: the coordinator that the home has joined has a new one.
-func (a *commands) moveLogin(ctx context.Context, addr string) error {
+// changeLoginAddress changes the address of the last login: the coordinator that the home has joined has a new one.
+func (a *commands) changeLoginAddress(ctx context.Context, addr string) error {
 	cl, err := a.Config.Dial(addr)
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func (a *commands) moveLogin(ctx context.Context, addr string) error {
 	if err := home.SaveLogin(a.Config.Home, addr); err != nil {
 		return err
 	}
-	return a.PrintResult(object{"user": cl.User(), "coordinator": addr}, "%s is logged in to the coordinator at %s", cl.User(), addr)
+	return a.PrintResult(jsonObject{"user": cl.User(), "coordinator": addr}, "%s is logged in to the coordinator at %s", cl.User(), addr)
 }
 
 func (a *commands) logoutCommand() *cobra.Command {
@@ -116,12 +116,12 @@ To return, log in with its address; that needs no new token.`,
 		RunE: func(*cobra.Command, []string) error {
 			login := a.Config.Login()
 			if login == "" {
-				return a.PrintResult(object{"coordinator": nil}, "not logged in")
+				return a.PrintResult(jsonObject{"coordinator": nil}, "not logged in")
 			}
 			if err := a.Config.Logout(); err != nil {
 				return err
 			}
-			return a.PrintResult(object{"coordinator": login}, "logged out of %s; commands now use the home %s", login, a.Config.Home)
+			return a.PrintResult(jsonObject{"coordinator": login}, "logged out of %s; commands now use the home %s", login, a.Config.Home)
 		},
 	})
 }

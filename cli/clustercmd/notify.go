@@ -34,22 +34,22 @@ first trial fails.`,
 					a.Note("no notification channel is configured\nhint: add one to the config file swath.yaml, as in channel: {lab-chat: https://…}")
 				}
 				for _, name := range names {
-					if err := a.PrintResult(object{"channel": name}, "%s", name); err != nil {
+					if err := a.PrintResult(jsonObject{"channel": name}, "%s", name); err != nil {
 						return err
 					}
 				}
 				return nil
 			}
-			return a.notify(cmd.Context(), args[0], names)
+			return a.sendTestNotification(cmd.Context(), args[0], names)
 		},
 	}
 	config.AddChannelFlag(cmd.Flags())
 	return a.WithJSON("one line per channel", cmd)
 }
 
-func (a *commands) notify(ctx context.Context, name string, known []string) error {
-	channel, is := a.Config.Channels[name]
-	if !is {
+func (a *commands) sendTestNotification(ctx context.Context, name string, known []string) error {
+	channel, ok := a.Config.Channels[name]
+	if !ok {
 		if len(known) == 0 {
 			return errors.New("no notification channel is configured\nhint: add one to the config file swath.yaml, as in channel: {lab-chat: https://…}, or use --channel NAME=TARGET")
 		}
@@ -59,5 +59,5 @@ func (a *commands) notify(ctx context.Context, name string, known []string) erro
 	if err := channel.Send(ctx, m); err != nil {
 		return fmt.Errorf("cannot send through channel %s: %w", name, err)
 	}
-	return a.PrintResult(object{"channel": name, "sent": true}, "sent through %s", name)
+	return a.PrintResult(jsonObject{"channel": name, "sent": true}, "sent through %s", name)
 }

@@ -35,24 +35,24 @@ func (a *commands) warnOfUnrestoredCheckpoints(ctx context.Context, cl *home.Cli
 	}
 }
 
-// checkShared checks the directory of --shared-checkpoints, if it is set.
-func (a *commands) checkShared(context.Context) finding {
+// checkSharedCheckpoints checks the directory of --shared-checkpoints, if it is set.
+func (a *commands) checkSharedCheckpoints(context.Context) checkResult {
 	dir := a.Config.SharedCheckpoints
 	if dir == "" {
-		return finding{}
+		return checkResult{}
 	}
 	store, err := sharedstore.Open(dir)
 	switch {
 	case errors.Is(err, sharedstore.ErrUnmarked) && sharedstore.Writable(dir):
-		return unsure("if workers have used it before, mount it", "%s has no checkpoints yet", dir)
+		return checkWarning("if workers have used it before, mount it", "%s has no checkpoints yet", dir)
 	case errors.Is(err, sharedstore.ErrHung):
-		return unsure("check its file server", "%s cannot be used: %v", dir, err)
+		return checkWarning("check its file server", "%s cannot be used: %v", dir, err)
 	case err != nil:
-		return unsure("mount it, unless this machine runs only the coordinator", "%s cannot be used: %v", dir, err)
+		return checkWarning("mount it, unless this machine runs only the coordinator", "%s cannot be used: %v", dir, err)
 	}
 	free, err := store.Free()
 	if err != nil {
-		return unsure("make it writable for the users of all workers", "%s cannot be used: %v", dir, err)
+		return checkWarning("make it writable for the users of all workers", "%s cannot be used: %v", dir, err)
 	}
-	return fine("%s has %s free; its ID is %.8s, which must be the same on all workers", dir, bytesize.Format(free), store.ID)
+	return checkPassed("%s has %s free; its ID is %.8s, which must be the same on all workers", dir, bytesize.Format(free), store.ID)
 }

@@ -23,22 +23,22 @@ import (
 
 const exampleToken = "k3v…q7.5ul…x2"
 
-// secretWord matches what others must not read in an argument: a token behind a coordinator's address, a password in an address,
+// secretInArgument matches what others must not read in an argument: a token behind a coordinator's address, a password in an address,
 // and the address of a channel, which often has a key.
-var secretWord = lazyregexp.New(`/[a-z2-7]{32,}\.[a-z2-7]+|:[^/:@\s]+@|=[\w+]*https?://.+`)
+var secretInArgument = lazyregexp.New(`/[a-z2-7]{32,}\.[a-z2-7]+|:[^/:@\s]+@|=[\w+]*https?://.+`)
 
 // HideSecrets overwrites secrets in this process's own command line, because every account of the machine can read it in the list
 // of processes. args are those of the system: their texts lie where the list is read from. They become copies.
 func HideSecrets(args []string) {
 	for i, arg := range args {
-		if at := secretWord().FindStringIndex(arg); at != nil {
+		if at := secretInArgument().FindStringIndex(arg); at != nil {
 			args[i] = strings.Clone(arg)
 			copy(unsafe.Slice(unsafe.StringData(arg), len(arg))[at[0]+1:at[1]], strings.Repeat("x", len(arg)))
 		}
 	}
 }
 
-func article(r sweeps.Role) string {
+func roleWithArticle(r sweeps.Role) string {
 	if r == sweeps.RoleAdmin {
 		return "an admin"
 	}
@@ -107,11 +107,11 @@ func (a *commands) createToken(ctx context.Context, opt tokenCreateOptions) erro
 		return err
 	}
 	addr := cmp.Or(opt.address, server.PublicAddress(cl))
-	line := joinLine(t.Role, addr, secret)
-	if err := a.PrintResult(object{"id": t.ID, "role": t.Role, "expires": t.Expires, "join": addr + "/" + secret, "command": line}, "%s", line); err != nil {
+	line := joinCommandLine(t.Role, addr, secret)
+	if err := a.PrintResult(jsonObject{"id": t.ID, "role": t.Role, "expires": t.Expires, "join": addr + "/" + secret, "command": line}, "%s", line); err != nil {
 		return err
 	}
-	a.Note("for %s, until %s", a.forWhom(t), t.Expires.Local().Format(time.DateTime))
+	a.Note("for %s, until %s", a.describeTokenUses(t), t.Expires.Local().Format(time.DateTime))
 	if page := home.PageAddress(a.Config.Home); cl.Addr == home.Address(a.Config.Home) && t.Role != sweeps.RoleWorker && page != "" {
 		where := ""
 		if strings.HasPrefix(page, "http:") {
@@ -122,7 +122,7 @@ func (a *commands) createToken(ctx context.Context, opt tokenCreateOptions) erro
 	return nil
 }
 
-func (a *commands) forWhom(t sweeps.JoinToken) string {
+func (a *commands) describeTokenUses(t sweeps.JoinToken) string {
 	switch {
 	case t.Uses == 1 && t.Role == sweeps.RoleWorker:
 		return "one worker"
@@ -136,8 +136,8 @@ func (a *commands) forWhom(t sweeps.JoinToken) string {
 	return "any number of users"
 }
 
-// joinLine is the command with which another machine joins.
-func joinLine(role sweeps.Role, addr, secret string) string {
+// joinCommandLine is the command with which another machine joins.
+func joinCommandLine(role sweeps.Role, addr, secret string) string {
 	if role == sweeps.RoleWorker {
 		return "swath worker --join " + addr + "/" + secret
 	}
@@ -150,12 +150,12 @@ func (a *commands) tokenListCommand() *cobra.Command {
 		Short:   "List tokens, and the users and workers that have joined",
 		Example: `  swath token ls`,
 		Args:    app.ExactArgs(0, "no arguments"),
-		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listAccess(cmd.Context()) },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listTokensAndMembers(cmd.Context()) },
 	}
 	return a.WithJSON("one line per token, user or worker", cmd)
 }
 
-func (a *commands) listAccess(ctx context.Context) error {
+func (a *commands) listTokensAndMembers(ctx context.Context) error {
 	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {
 		return err

@@ -29,43 +29,43 @@ follows its value after a slash.`,
   swath usage --since 7d
   swath usage --since all --json`,
 		Args: app.ExactArgs(0, "no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.usage(cmd.Context(), opt) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.printUserUsage(cmd.Context(), opt) },
 	}
 	cmd.Flags().StringVar(&opt.since, "since", "month", "`PERIOD` to total: today, month, all, a number of days such as 7d, or a start date such as 2026-12-01")
 	return a.WithJSON("one line per user", cmd)
 }
 
-func (a *commands) usage(ctx context.Context, opt usageOptions) error {
+func (a *commands) printUserUsage(ctx context.Context, opt usageOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	people, err := cl.People(ctx, opt.since)
+	users, err := cl.People(ctx, opt.since)
 	if err != nil {
 		return err
 	}
 	if a.JSON {
-		return app.PrintJSONLines(a.App, people, apijson.FromPerson)
+		return app.PrintJSONLines(a.App, users, apijson.FromPerson)
 	}
-	if len(people) == 0 {
+	if len(users) == 0 {
 		a.Note("no trials ran in this period")
 		return nil
 	}
 	var rows [][]string
-	for _, x := range people {
+	for _, x := range users {
 		hours := fmt.Sprintf("%.1f", x.PersonDay.GPUs.Hours())
 		if x.Quota.GPUHours > 0 && (opt.since == "month" || opt.since == "") {
 			hours += fmt.Sprintf("/%.6g", x.Quota.GPUHours)
 		}
-		rows = append(rows, app.Cells(cmp.Or(x.By, "-"), of(float64(x.SlotsNow), float64(x.Quota.Slots)), of(x.GPUsNow, x.Quota.GPUs),
+		rows = append(rows, app.Cells(cmp.Or(x.By, "-"), formatAmountAndLimit(float64(x.SlotsNow), float64(x.Quota.Slots)), formatAmountAndLimit(x.GPUsNow, x.Quota.GPUs),
 			x.Trials, fmt.Sprintf("%.1f", x.Slots.Hours()), hours))
 	}
 	return a.PrintTable([]string{"NAME", "SLOTS", "GPUS", "TRIALS", "SLOT HOURS", "GPU HOURS"}, rows)
 }
 
-// of prints an amount, and its limit if there is one.
-func of(amount, limit float64) string {
+// formatAmountAndLimit prints an amount, and its limit if there is one.
+func formatAmountAndLimit(amount, limit float64) string {
 	text := fmt.Sprintf("%.4g", amount)
 	if limit > 0 {
 		text += fmt.Sprintf("/%.6g", limit)

@@ -58,7 +58,7 @@ while another program or worker needs it. Each trial sees only its assigned GPUs
 	return a.WithJSON("one object when the worker is ready", cmd)
 }
 
-func (a *commands) work(ctx context.Context) error {
+func (a *commands) runAgent(ctx context.Context) error {
 	defer console.SurviveBrokenPipe()()
 	app.GCBallast()
 	if user := os.Getenv("HOME"); user == "" || user == "/" { // containers run under numbers without an account, and trials keep caches there
@@ -68,7 +68,7 @@ func (a *commands) work(ctx context.Context) error {
 	}
 	if launch.Launched() {
 		var end context.CancelFunc
-		ctx, end = a.withinJob(ctx)
+		ctx, end = a.cancelAtJobEnd(ctx)
 		defer end()
 	}
 	addr := a.Config.Coordinator
@@ -120,7 +120,7 @@ func (a *commands) work(ctx context.Context) error {
 		return err
 	}
 	if cl.Member && answers {
-		a.warnOfAdmins(ctx, addr)
+		a.warnIfTrialsRunAsAdmin(ctx, addr)
 	}
 	m, err := a.host.ThisMachine(ctx)
 	if err != nil {
@@ -130,14 +130,14 @@ func (a *commands) work(ctx context.Context) error {
 	if gpus := m.DefaultGPUs(); gpus != "" {
 		a.Note("%s", gpus)
 	}
-	ends := a.host.Allocation(ctx)
-	ends.Idle = a.Config.IdleExit
+	limits := a.host.Allocation(ctx)
+	limits.Idle = a.Config.IdleExit
 	// Two leases are long enough to show that another agent of this worker is alive.
-	ends.Refused = 2 * a.Config.Lease
+	limits.Refused = 2 * a.Config.Lease
 	run := func() error {
-		agent, err := a.host.NewAgent(cl, m, a.Logger(a.Stderr, slog.LevelInfo), ends, func(id sweeps.WorkerID) {
+		agent, err := a.host.NewAgent(cl, m, a.Logger(a.Stderr, slog.LevelInfo), limits, func(id sweeps.WorkerID) {
 			launch.MarkReady()
-			_ = a.PrintResult(object{"event": "ready", "worker": id, "slots": a.Config.Slots, "coordinator": addr}, // keep working if nobody reads it
+			_ = a.PrintResult(jsonObject{"event": "ready", "worker": id, "slots": a.Config.Slots, "coordinator": addr}, // keep working if nobody reads it
 				"worker %s ready: %s for the coordinator at %s", id, plural.Count(a.Config.Slots, "slot"), addr)
 		})
 		if err != nil {
@@ -148,16 +148,16 @@ func (a *commands) work(ctx context.Context) error {
 	}
 	renewing, stop := context.WithCancel(ctx)
 	defer stop()
-	go a.keepRenewed(renewing, cl)
+	go a.keepCertificateRenewed(renewing, cl)
 	if err = run(); errors.Is(err, sweeps.ErrForbidden) {
 		err = run() // with a new identity
 	}
 	return err
 }
 
-// withinJob returns a context that ends when a launcher's job must stop although no signal has come: when only the time for checkpoints
+// cancelAtJobEnd returns a context that ends when a launcher's job must stop although no signal has come: when only the time for checkpoints
 // is left, or when the scheduler has lost the job.
-func (a *commands) withinJob(ctx context.Context) (context.Context, context.CancelFunc) {
+func (a *commands) cancelAtJobEnd(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, stop := context.WithCancel(ctx)
 	if a.Config.TimeLeft > 0 {
 		time.AfterFunc(a.Config.TimeLeft, stop)
@@ -171,8 +171,8 @@ func (a *commands) withinJob(ctx context.Context) (context.Context, context.Canc
 	return ctx, stop
 }
 
-// warnOfAdmins warns if trials run as an account that manages the coordinator's members, and other users may submit sweeps.
-func (a *commands) warnOfAdmins(ctx context.Context, addr string) {
+// warnIfTrialsRunAsAdmin warns if trials run as an account that manages the coordinator's members, and other users may submit sweeps.
+func (a *commands) warnIfTrialsRunAsAdmin(ctx context.Context, addr string) {
 	cl, err := a.Config.Dial(addr)
 	if err != nil {
 		return // the worker itself has connected
@@ -184,9 +184,9 @@ func (a *commands) warnOfAdmins(ctx context.Context, addr string) {
 	}
 }
 
-// keepRenewed keeps the worker's certificate from ending, for as long as the worker runs.
-func (a *commands) keepRenewed(ctx context.Context, cl *home.Client) {
-	for pause(ctx, time.Hour) {
+// keepCertificateRenewed keeps the worker's certificate from ending, for as long as the worker runs.
+func (a *commands) keepCertificateRenewed(ctx context.Context, cl *home.Client) {
+	for sleepUnlessDone(ctx, time.Hour) {
 		if err := cl.KeepMember(ctx); err != nil {
 			a.Logger(a.Stderr, slog.LevelInfo).Warn("cannot renew the certificate of this worker; retrying every hour", "err", err)
 		}

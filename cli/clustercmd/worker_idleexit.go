@@ -44,9 +44,9 @@ func (a *commands) runWorker(ctx context.Context, opt workerOptions) error {
 		return sshhosts.ErrNoIdleExit
 	}
 	a.host.CoordinatorID = opt.coordinatorID
-	work := a.work
+	work := a.runAgent
 	if opt.exclusive {
-		work = a.workExclusively
+		work = a.runAgentWithHomeLease
 	}
 	if err := work(ctx); err != nil || ctx.Err() != nil || a.Config.IdleExit == 0 {
 		return err
@@ -75,8 +75,8 @@ func (a *commands) runWorker(ctx context.Context, opt workerOptions) error {
 	return nil
 }
 
-// workExclusively runs a worker while it holds the lease of its home. Neither host names nor locks tell containers apart.
-func (a *commands) workExclusively(ctx context.Context) error {
+// runAgentWithHomeLease runs a worker while it holds the lease of its home. Neither host names nor locks tell containers apart.
+func (a *commands) runAgentWithHomeLease(ctx context.Context) error {
 	dir := filepath.Join(a.Config.Home, sshhosts.LeaseDir)
 	err := os.MkdirAll(dir, 0o700)
 	var lease *fileio.DirLease
@@ -99,7 +99,7 @@ func (a *commands) workExclusively(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	}()
-	err = a.work(ctx)
+	err = a.runAgent(ctx)
 	if lost := lease.Check(); err == nil && errors.Is(lost, fileio.ErrLost) {
 		return fmt.Errorf("%s: %w", a.Config.Home, lost)
 	}

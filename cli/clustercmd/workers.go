@@ -21,12 +21,12 @@ func (a *commands) workersCommand() *cobra.Command {
 		Short:   "List the workers that are connected or have trials",
 		Example: `  swath workers`,
 		Args:    app.ExactArgs(0, "no arguments"),
-		RunE:    func(cmd *cobra.Command, _ []string) error { return a.workers(cmd.Context()) },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listWorkers(cmd.Context()) },
 	}
 	return a.WithJSON("one line per worker", cmd)
 }
 
-func (a *commands) workers(ctx context.Context) error {
+func (a *commands) listWorkers(ctx context.Context) error {
 	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {
 		return err
@@ -56,7 +56,7 @@ func (a *commands) workers(ctx context.Context) error {
 			version = x.Version
 		}
 		rows = append(rows, app.Cells(x.Name, x.ID, apijson.FromWorker(x).State, x.Running, x.Slots, x.Total.CPUs, console.ByteSize(x.Total.Memory),
-			console.GPUSummary(x.GPUs), labelLine(x.Labels), version, x.NoTrials))
+			console.GPUSummary(x.GPUs), formatLabels(x.Labels), version, x.NoTrials))
 	}
 	err = a.PrintTable([]string{"NAME", "ID", "STATE", "RUNNING", "SLOTS", "CPUS", "MEMORY", "GPUS", "LABELS", "VERSION", "REASON"}, rows)
 	if err != nil {
@@ -75,9 +75,9 @@ func (a *commands) workers(ctx context.Context) error {
 	return nil
 }
 
-// labelLine formats labels as name=value. Labels that every worker has, and that the table shows in other columns, are
+// formatLabels formats labels as name=value. Labels that every worker has, and that the table shows in other columns, are
 // left out.
-func labelLine(labels map[string]string) string {
+func formatLabels(labels map[string]string) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
 		hasColumn := name == "host" || (name == "gpu" && strings.Contains(labels[name], " "))
@@ -104,14 +104,14 @@ several users. --undo also lifts the worker's exclusions, and returns its GPUs t
 		Example: `  swath drain gpu-box-3
   swath drain gpu-box-3 --undo`,
 		Args: app.ExactArgs(1, "one worker, by name or ID"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.drain(cmd.Context(), args, opt) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.drainWorker(cmd.Context(), args, opt) },
 	}
 	cmd.Flags().BoolVar(&opt.undo, "undo", false, "resume scheduling trials on the worker and all its GPUs")
 	return a.WithJSON("one object", cmd)
 }
 
-// drain stops giving trials to a worker, or resumes doing so.
-func (a *commands) drain(ctx context.Context, args []string, opt drainOptions) error {
+// drainWorker stops giving trials to a worker, or resumes doing so.
+func (a *commands) drainWorker(ctx context.Context, args []string, opt drainOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {
 		return err

@@ -46,7 +46,7 @@ type Config struct {
 	WorkDirChosen bool     // it is not just the current directory
 	Lease         time.Duration
 	Grace         time.Duration
-	DiskReserve   reserve       // of the home's disk
+	DiskReserve   diskReserve   // of the home's disk
 	DiskWait      time.Duration // how long a run waits for room on a full disk
 	Verbose       bool
 
@@ -152,7 +152,7 @@ func SlotsForCPUs(cpus float64) int { return max(1, min(4, int(cpus))) }
 
 // Read reads the configuration. It is the only use of viper.
 func Read(flags *pflag.FlagSet) (Config, error) {
-	v := viper.NewWithOptions(viper.WithDecoderRegistry(asWritten{}))
+	v := viper.NewWithOptions(viper.WithDecoderRegistry(verbatimDecoder{}))
 	v.SetConfigType("yaml")
 	for _, key := range Keys {
 		if f := flags.Lookup(key); f != nil {
@@ -166,39 +166,39 @@ func Read(flags *pflag.FlagSet) (Config, error) {
 			}
 		}
 	}
-	if err := readSettingsFile(v, flags); err != nil {
+	if err := readConfigFile(v, flags); err != nil {
 		return Config{}, err
 	}
 	r := &settingsReader{v: v, flags: flags}
 	cfg := Config{
 		Route: home.Route{
-			Home: r.text("home"), Coordinator: strings.TrimSpace(r.text("coordinator")), Proxy: r.yes("proxy"),
+			Home: r.text("home"), Coordinator: strings.TrimSpace(r.text("coordinator")), Proxy: r.boolean("proxy"),
 			HomeFirst: flags.Changed("home") && !flags.Changed("coordinator"),
 		},
 		Data: r.text("data"), Join: r.text("join"), Advertise: r.text("advertise"),
-		Listen: r.text("listen"), Slots: r.whole("slots"), CPUs: r.cores("cpus"), Memory: r.bytes("memory"), GPUs: r.text("gpus"), Labels: r.list("label"),
+		Listen: r.text("listen"), Slots: r.integer("slots"), CPUs: r.cores("cpus"), Memory: r.byteSize("memory"), GPUs: r.text("gpus"), Labels: r.labels("label"),
 		Name: r.text("name"), WorkDir: r.text("workdir"),
-		Lease: r.duration("lease"), Grace: r.duration("grace"), Verbose: r.yes("verbose"),
-		CheckpointEvery: r.duration("checkpoint-every"), CheckpointQuota: r.bytes("checkpoint-quota"),
-		DataQuota: r.bytes("data-quota"), SharedCheckpoints: r.text("shared-checkpoints"),
+		Lease: r.duration("lease"), Grace: r.duration("grace"), Verbose: r.boolean("verbose"),
+		CheckpointEvery: r.duration("checkpoint-every"), CheckpointQuota: r.byteSize("checkpoint-quota"),
+		DataQuota: r.byteSize("data-quota"), SharedCheckpoints: r.text("shared-checkpoints"),
 		BackupTo: r.text("backup-to"), BackupEvery: r.duration("backup-every"),
-		ArtifactQuota: -1, LogQuota: r.bytes("log-quota"),
+		ArtifactQuota: -1, LogQuota: r.byteSize("log-quota"),
 		DiskReserve: defaultReserve, DiskWait: r.duration("disk-wait"), IdleExit: r.duration("idle-exit"), Address: r.text("address"),
 		TimeLeft: r.duration("time-left"), HTTP: r.text("http"), HTTPURL: r.text("http-url"),
-		Channels: r.channels(), Quotas: r.quotas(), SharedPriorities: r.yes("shared-priorities"),
+		Channels: r.channels(), Quotas: r.quotas(), SharedPriorities: r.boolean("shared-priorities"),
 	}
 	if r.text("artifact-quota") != "" {
-		cfg.ArtifactQuota = r.bytes("artifact-quota")
+		cfg.ArtifactQuota = r.byteSize("artifact-quota")
 	}
 	if r.text("disk-reserve") != "" {
-		cfg.DiskReserve = convert(r, "disk-reserve", "a size such as 2GiB, a percentage of the disk such as 5%, or 0", parseReserve)
+		cfg.DiskReserve = parseSetting(r, "disk-reserve", "a size such as 2GiB, a percentage of the disk such as 5%, or 0", parseReserve)
 	}
 	if r.err != nil {
 		return Config{}, r.err
 	}
-	cfg.Doubts = r.doubts
-	cfg.SlotsGiven = r.given("slots")
-	return cfg.complete(flags)
+	cfg.Doubts = r.warnings
+	cfg.SlotsGiven = r.isSet("slots")
+	return cfg.withDefaults(flags)
 }
 
 // settingsReader reads and checks values from any source. err is the first mistake.
@@ -206,8 +206,8 @@ type settingsReader struct {
 	v     *viper.Viper
 	flags *pflag.FlagSet
 	err   error
-	// doubts are about settings that are probably not meant as they are.
-	doubts []string
+	// warnings are about settings that are probably not meant as they are.
+	warnings []string
 }
 
 // text returns the value of a key as it was written; empty if it is not set.
@@ -216,27 +216,27 @@ func (r *settingsReader) text(key string) string {
 	case nil:
 		return ""
 	case map[string]any, []any:
-		r.bad(key, "a single value")
+		r.recordInvalid(key, "a single value")
 		return ""
 	default:
 		return fmt.Sprint(x)
 	}
 }
 
-// given reports whether a flag, the environment or the config file sets the key.
-func (r *settingsReader) given(key string) bool {
+// isSet reports whether a flag, the environment or the config file sets the key.
+func (r *settingsReader) isSet(key string) bool {
 	f := r.flags.Lookup(key)
 	isOnCommandLine := f != nil && f.Changed
 	return isOnCommandLine || os.Getenv(EnvName(key)) != "" || r.v.InConfig(key)
 }
 
-// list returns the values of a key. A flag may be repeated, a file has a list or a mapping, and the environment has
+// labels returns the values of a key. A flag may be repeated, a file has a list or a mapping, and the environment has
 // words.
-func (r *settingsReader) list(key string) (list []string) {
+func (r *settingsReader) labels(key string) (list []string) {
 	list = r.pairs(key)
 	for _, l := range list {
-		if name, _, ok := strings.Cut(l, "="); !ok || !isLabel(name) {
-			r.bad(key, "NAME=VALUE, with a name of letters, digits and underscores")
+		if name, _, ok := strings.Cut(l, "="); !ok || !isLabelName(name) {
+			r.recordInvalid(key, "NAME=VALUE, with a name of letters, digits and underscores")
 			return nil
 		}
 	}
@@ -249,7 +249,7 @@ func (r *settingsReader) channels() map[string]notify.Channel {
 	for _, l := range r.pairs("channel") {
 		name, target, ok := strings.Cut(l, "=")
 		if !ok || name == "" {
-			r.bad("channel", "NAME=TARGET, where TARGET is a webhook URL or a shell command")
+			r.recordInvalid("channel", "NAME=TARGET, where TARGET is a webhook URL or a shell command")
 			return nil
 		}
 		c, err := notify.ParseChannel(target)
@@ -268,7 +268,7 @@ func (r *settingsReader) quotas() map[string]sweeps.Quota {
 		name, text, _ := strings.Cut(l, "=")
 		q, err := sweeps.ParseQuota(text)
 		if name == "" || err != nil {
-			r.bad("quota", "USER=LIMITS, with limits such as slots=16,gpus=2,gpu-hours=500")
+			r.recordInvalid("quota", "USER=LIMITS, with limits such as slots=16,gpus=2,gpu-hours=500")
 			return nil
 		}
 		limits[name] = q
@@ -289,13 +289,13 @@ func (r *settingsReader) pairs(key string) (list []string) {
 	case string:
 		list = strings.Fields(x)
 	default:
-		r.bad(key, "a list of NAME=VALUE")
+		r.recordInvalid(key, "a list of NAME=VALUE")
 	}
 	return list
 }
 
-// isLabel reports whether a label's name works in expressions, as labels.NAME.
-func isLabel(name string) bool {
+// isLabelName reports whether a label's name works in expressions, as labels.NAME.
+func isLabelName(name string) bool {
 	for i, c := range name {
 		if c != '_' && !unicode.IsLetter(c) && (i == 0 || !unicode.IsDigit(c)) {
 			return false
@@ -304,36 +304,36 @@ func isLabel(name string) bool {
 	return name != ""
 }
 
-func (r *settingsReader) whole(key string) int {
-	return convert(r, key, "an integer", strconv.Atoi)
+func (r *settingsReader) integer(key string) int {
+	return parseSetting(r, key, "an integer", strconv.Atoi)
 }
 
 func (r *settingsReader) duration(key string) time.Duration {
-	return convert(r, key, "a duration such as 30s or 5m", time.ParseDuration)
+	return parseSetting(r, key, "a duration such as 30s or 5m", time.ParseDuration)
 }
 
-func (r *settingsReader) bytes(key string) int64 {
-	n := convert(r, key, "a size such as 20GiB or 500MB", bytesize.Parse)
+func (r *settingsReader) byteSize(key string) int64 {
+	n := parseSetting(r, key, "a size such as 20GiB or 500MB", bytesize.Parse)
 	if n > 0 && n < 1<<20 {
-		r.doubts = append(r.doubts, fmt.Sprintf("warning: %s: %s is less than 1MiB\nhint: add a unit, as in %[2]sGiB", key, r.text(key)))
+		r.warnings = append(r.warnings, fmt.Sprintf("warning: %s: %s is less than 1MiB\nhint: add a unit, as in %[2]sGiB", key, r.text(key)))
 	}
 	return n
 }
 
 func (r *settingsReader) cores(key string) float64 {
 	const want = "a number of cores above 0, such as 16 or 2.5"
-	n := convert(r, key, want, func(text string) (float64, error) { return strconv.ParseFloat(text, 64) })
+	n := parseSetting(r, key, want, func(text string) (float64, error) { return strconv.ParseFloat(text, 64) })
 	if r.text(key) != "" && !(n > 0 && n <= 1<<20) {
-		r.bad(key, want)
+		r.recordInvalid(key, want)
 	}
 	return n
 }
 
-func (r *settingsReader) yes(key string) bool {
-	return convert(r, key, "true or false", strconv.ParseBool)
+func (r *settingsReader) boolean(key string) bool {
+	return parseSetting(r, key, "true or false", strconv.ParseBool)
 }
 
-func convert[T any](r *settingsReader, key, want string, parse func(string) (T, error)) T {
+func parseSetting[T any](r *settingsReader, key, want string, parse func(string) (T, error)) T {
 	var none T
 	text := r.text(key)
 	if text == "" {
@@ -341,14 +341,14 @@ func convert[T any](r *settingsReader, key, want string, parse func(string) (T, 
 	}
 	x, err := parse(text)
 	if err != nil {
-		r.bad(key, want)
+		r.recordInvalid(key, want)
 		return none
 	}
 	return x
 }
 
-// bad records a mistake in a value, with the flag, variable or file that set it.
-func (r *settingsReader) bad(key, want string) {
+// recordInvalid records a mistake in a value, with the flag, variable or file that set it.
+func (r *settingsReader) recordInvalid(key, want string) {
 	if r.err != nil {
 		return
 	}
@@ -363,14 +363,14 @@ func (r *settingsReader) bad(key, want string) {
 	}
 }
 
-// asWritten decodes a config file for viper. It keeps each value as the text that the user wrote.
-type asWritten struct{}
+// verbatimDecoder decodes a config file for viper. It keeps each value as the text that the user wrote.
+type verbatimDecoder struct{}
 
 // Decoder returns the decoder of every format: there is one.
-func (asWritten) Decoder(string) (viper.Decoder, error) { return asWritten{}, nil }
+func (verbatimDecoder) Decoder(string) (viper.Decoder, error) { return verbatimDecoder{}, nil }
 
 // Decode adds the file's settings to v. A mapping becomes a list of NAME=VALUE, for viper changes the case of keys.
-func (asWritten) Decode(source []byte, v map[string]any) error {
+func (verbatimDecoder) Decode(source []byte, v map[string]any) error {
 	texts, err := spec.Texts(source)
 	for key, x := range texts {
 		if m, ok := x.(map[string]any); ok {
@@ -405,7 +405,7 @@ func IsConfigFile(source []byte) bool {
 // EnvName returns the environment variable of a key.
 func EnvName(key string) string { return "SWATH_" + strings.ToUpper(strings.ReplaceAll(key, "-", "_")) }
 
-func readSettingsFile(v *viper.Viper, flags *pflag.FlagSet) error {
+func readConfigFile(v *viper.Viper, flags *pflag.FlagSet) error {
 	file, err := flags.GetString("config")
 	if err != nil {
 		return err
@@ -442,8 +442,8 @@ func readSettingsFile(v *viper.Viper, flags *pflag.FlagSet) error {
 	return nil
 }
 
-// complete sets the defaults that depend on the system or on other settings, and checks the values.
-func (c Config) complete(flags *pflag.FlagSet) (Config, error) {
+// withDefaults sets the defaults that depend on the system or on other settings, and checks the values.
+func (c Config) withDefaults(flags *pflag.FlagSet) (Config, error) {
 	if c.Home == "" {
 		user, err := os.UserHomeDir()
 		if err != nil {
@@ -452,16 +452,16 @@ func (c Config) complete(flags *pflag.FlagSet) (Config, error) {
 		c.Home = filepath.Join(user, ".swath")
 	}
 	var err error
-	if c.Home, err = absolute(c.Home); err != nil {
+	if c.Home, err = absolutePath(c.Home); err != nil {
 		return c, fmt.Errorf("home %s: %w", c.Home, err)
 	}
 	if c.Data == "" {
 		c.Data = filepath.Join(c.Home, "data")
-	} else if c.Data, err = absolute(c.Data); err != nil {
+	} else if c.Data, err = absolutePath(c.Data); err != nil {
 		return c, fmt.Errorf("data directory %s: %w", c.Data, err)
 	}
 	if c.SharedCheckpoints != "" && !strings.HasPrefix(c.SharedCheckpoints, "/") { // a Windows coordinator may name a path of Linux workers
-		if c.SharedCheckpoints, err = absolute(c.SharedCheckpoints); err != nil {
+		if c.SharedCheckpoints, err = absolutePath(c.SharedCheckpoints); err != nil {
 			return c, fmt.Errorf("shared checkpoint directory %s: %w", c.SharedCheckpoints, err)
 		}
 	}
@@ -484,7 +484,7 @@ func (c Config) complete(flags *pflag.FlagSet) (Config, error) {
 	if !c.WorkDirChosen {
 		c.WorkDir, err = os.Getwd()
 	} else {
-		c.WorkDir, err = absolute(c.WorkDir)
+		c.WorkDir, err = absolutePath(c.WorkDir)
 	}
 	if err != nil {
 		return c, fmt.Errorf("working directory: %w", err)
@@ -492,9 +492,9 @@ func (c Config) complete(flags *pflag.FlagSet) (Config, error) {
 	return c, nil
 }
 
-// absolute makes a path absolute. It also expands ~, because no shell does that for config files and environment
+// absolutePath makes a path absolute. It also expands ~, because no shell does that for config files and environment
 // variables.
-func absolute(path string) (string, error) {
+func absolutePath(path string) (string, error) {
 	if rest, ok := strings.CutPrefix(path, "~/"); ok || path == "~" {
 		user, err := os.UserHomeDir()
 		if err != nil {

@@ -8,19 +8,19 @@ import (
 
 // Download shows the progress of a download: a bar on a terminal, lines in a log.
 type Download struct {
-	out     io.Writer
-	name    string
-	live    bool
-	began   time.Time
-	printed time.Time
-	Start   int64
-	drawn   bool
+	out           io.Writer
+	name          string
+	isTerminal    bool
+	startTime     time.Time
+	lastPrintTime time.Time
+	Start         int64
+	drawn         bool
 }
 
 // NewDownload returns a progress display for the download of name, which writes to out.
 func NewDownload(out io.Writer, name string) *Download {
 	_, live := TerminalWidth(out)
-	return &Download{out: out, name: name, live: live, began: Now(), Start: -1}
+	return &Download{out: out, name: name, isTerminal: live, startTime: Now(), Start: -1}
 }
 
 // Update reports that done of total bytes have arrived.
@@ -30,25 +30,25 @@ func (d *Download) Update(done, total int64) {
 	}
 	at := Now()
 	interval := LogInterval
-	if d.live {
+	if d.isTerminal {
 		interval = 100 * time.Millisecond
 	}
-	if at.Sub(d.printed) < interval && done != total {
+	if at.Sub(d.lastPrintTime) < interval && done != total {
 		return
 	}
-	d.printed = at
+	d.lastPrintTime = at
 	line := fmt.Sprintf("%s: %s", d.name, ByteSize(done))
 	if total > 0 {
 		line = fmt.Sprintf("%s: %3.0f%% of %s", d.name, 100*float64(done)/float64(total), ByteSize(total))
 	}
-	if s := at.Sub(d.began).Seconds(); s > 0 && done > d.Start {
+	if s := at.Sub(d.startTime).Seconds(); s > 0 && done > d.Start {
 		speed := float64(done-d.Start) / s
 		line += fmt.Sprintf(", %s/s", ByteSize(int64(speed)))
 		if done < total {
 			line += fmt.Sprintf(", %s left", Duration(time.Duration(float64(total-done)/speed*float64(time.Second))))
 		}
 	}
-	if d.live {
+	if d.isTerminal {
 		fmt.Fprintf(d.out, "\r\x1b[K%s", line)
 		d.drawn = true
 		return

@@ -14,10 +14,10 @@ import (
 // Output is a stream that a command shares with its loggers. On a terminal, its last lines may be live: they are
 // redrawn repeatedly, and other text appears above them.
 type Output struct {
-	mu   sync.Mutex
-	w    io.Writer
-	live []string                   // the lines that are drawn
-	size func() (width, height int) // of the terminal, set only by tests
+	mu        sync.Mutex
+	w         io.Writer
+	liveLines []string                   // the lines that are drawn
+	size      func() (width, height int) // of the terminal, set only by tests
 }
 
 // NewOutput returns an Output that writes to w.
@@ -32,7 +32,7 @@ func NewFakeTerminal(w io.Writer, width, height int) *Output {
 func (o *Output) Write(b []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if len(o.live) == 0 {
+	if len(o.liveLines) == 0 {
 		return o.w.Write(b)
 	}
 	text := string(b)
@@ -40,7 +40,7 @@ func (o *Output) Write(b []byte) (int, error) {
 		text += "\n"
 	}
 	width, _, _ := TerminalSize(o)
-	if _, err := io.WriteString(o.w, o.erased(width)+text+strings.Join(o.live, "")); err != nil {
+	if _, err := io.WriteString(o.w, o.eraseSequence(width)+text+strings.Join(o.liveLines, "")); err != nil {
 		return 0, err
 	}
 	return len(b), nil
@@ -52,35 +52,35 @@ func (o *Output) Draw(lines []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	width, height, _ := TerminalSize(o)
-	text := o.erased(width)
-	o.live = nil
+	text := o.eraseSequence(width)
+	o.liveLines = nil
 	for _, l := range lines[:min(len(lines), max(1, height-1))] {
 		// A terminal may wrap once its last cell is filled, so that cell stays free.
-		o.live = append(o.live, tabular.Cut(tabular.Clean(l), width-1)+"\n")
+		o.liveLines = append(o.liveLines, tabular.Cut(tabular.Clean(l), width-1)+"\n")
 	}
-	_, _ = io.WriteString(o.w, text+strings.Join(o.live, "")) // nobody is looking, or the next write reports the error
+	_, _ = io.WriteString(o.w, text+strings.Join(o.liveLines, "")) // nobody is looking, or the next write reports the error
 }
 
-// erased returns the escape sequences that remove the live lines: cursor up, and clear to the end of the screen. If the
+// eraseSequence returns the escape sequences that remove the live lines: cursor up, and clear to the end of the screen. If the
 // terminal has become narrower since the lines were drawn, they take more rows.
-func (o *Output) erased(width int) string {
+func (o *Output) eraseSequence(width int) string {
 	rows := 0
-	for _, l := range o.live {
+	for _, l := range o.liveLines {
 		rows += max(1, (tabular.Width(l)+width-1)/width)
 	}
 	return strings.Repeat("\x1b[A", rows) + "\r\x1b[J"
 }
 
 // TerminalWidth reports whether w is a terminal, and how wide it is.
-func TerminalWidth(w io.Writer) (width int, is bool) {
-	width, _, is = TerminalSize(w)
-	return width, is
+func TerminalWidth(w io.Writer) (width int, isTerminal bool) {
+	width, _, isTerminal = TerminalSize(w)
+	return width, isTerminal
 }
 
 // SanitizingWriter returns a writer for text that users supplied, and the width of w if it is a terminal. Escape
 // sequences are removed for a terminal only.
 func SanitizingWriter(w io.Writer) (width int, out io.Writer) {
-	if width, is := TerminalWidth(w); is {
+	if width, isTerminal := TerminalWidth(w); isTerminal {
 		return width, tabular.Harmless(w)
 	}
 	return 0, w
@@ -88,13 +88,13 @@ func SanitizingWriter(w io.Writer) (width int, out io.Writer) {
 
 // CanRedraw reports whether w is a terminal that can move its cursor, so that lines can be redrawn.
 func CanRedraw(w io.Writer) bool {
-	_, is := TerminalWidth(w)
-	return is && os.Getenv("TERM") != "dumb"
+	_, isTerminal := TerminalWidth(w)
+	return isTerminal && os.Getenv("TERM") != "dumb"
 }
 
 // TerminalSize reports whether w is a terminal, and its size in characters.
-func TerminalSize(w io.Writer) (width, height int, is bool) {
-	if o, is := w.(*Output); is {
+func TerminalSize(w io.Writer) (width, height int, isTerminal bool) {
+	if o, isTerminal := w.(*Output); isTerminal {
 		if o.size != nil {
 			width, height = o.size()
 			return width, height, true

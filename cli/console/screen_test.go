@@ -8,19 +8,19 @@ import (
 	"swath/results/tabular"
 )
 
-// terminalOf is a terminal that does what the live lines ask of one: it prints lines, goes up,
+// fakeTerminal is a terminal that does what the live lines ask of one: it prints lines, goes up,
 // clears, and breaks lines anew when it becomes narrower.
-type terminalOf struct {
+type fakeTerminal struct {
 	t             *testing.T
 	width, height int
 	lines         []string // those that were ended; the cursor stands below them
 }
 
-func (x *terminalOf) rows(line string) int {
+func (x *fakeTerminal) rows(line string) int {
 	return max(1, (tabular.Width(line)+x.width-1)/x.width)
 }
 
-func (x *terminalOf) Write(b []byte) (int, error) {
+func (x *fakeTerminal) Write(b []byte) (int, error) {
 	for rest := string(b); rest != ""; {
 		switch {
 		case strings.HasPrefix(rest, "\x1b[A"):
@@ -52,7 +52,7 @@ func (x *terminalOf) Write(b []byte) (int, error) {
 }
 
 func TestLiveLines(t *testing.T) {
-	x := &terminalOf{t: t, width: 20, height: 5}
+	x := &fakeTerminal{t: t, width: 20, height: 5}
 	out := &Output{w: x, size: func() (int, int) { return x.width, x.height }}
 	want := func(lines ...string) {
 		t.Helper()

@@ -35,15 +35,15 @@ func Machine(dir string) string {
 // Reach returns an address at which this machine reaches the home's coordinator; empty if none has run. The error says that
 // the coordinator runs on another machine, and answers only there.
 func Reach(dir string) (string, error) {
-	addr, err := reach(Address(dir), Machine(dir))
+	addr, err := addressFromThisMachine(Address(dir), Machine(dir))
 	if err != nil {
 		return "", fmt.Errorf("%w: the coordinator of the home %s %w", sweeps.ErrUnavailable, dir, err)
 	}
 	return addr, nil
 }
 
-// reach returns the address at which this machine reaches a coordinator on another one.
-func reach(addr, machine string) (string, error) {
+// addressFromThisMachine returns the address at which this machine reaches a coordinator on another one.
+func addressFromThisMachine(addr, machine string) (string, error) {
 	if machine == "" || machine == fileio.Machine() {
 		return addr, nil
 	}
@@ -60,26 +60,26 @@ func reach(addr, machine string) (string, error) {
 	return addr, nil
 }
 
-// runFile has the address of the home's coordinator if a `swath run` has it, which ends with its sweeps.
-func runFile(dir string) string { return filepath.Join(dir, "run.addr") }
+// runAddressFile has the address of the home's coordinator if a `swath run` has it, which ends with its sweeps.
+func runAddressFile(dir string) string { return filepath.Join(dir, "run.addr") }
 
 // ServedByRun reports whether the home's coordinator is that of a `swath run`.
 func ServedByRun(dir string) bool {
-	return Address(dir) != "" && readLine(runFile(dir)) == Address(dir)
+	return Address(dir) != "" && readLine(runAddressFile(dir)) == Address(dir)
 }
 
-// stoppedFile has the time at which the home's coordinator was told to stop. It is removed when a coordinator starts.
-func stoppedFile(dir string) string { return filepath.Join(dir, "coordinator.stopped") }
+// stopTimeFile has the time at which the home's coordinator was told to stop. It is removed when a coordinator starts.
+func stopTimeFile(dir string) string { return filepath.Join(dir, "coordinator.stopped") }
 
-// pageFile has the address of the home's dashboard.
-func pageFile(dir string) string { return filepath.Join(dir, "page.addr") }
+// dashboardAddressFile has the address of the home's dashboard.
+func dashboardAddressFile(dir string) string { return filepath.Join(dir, "page.addr") }
 
-// peerPageFile has the address at which the coordinator serves its dashboard to other machines that share the home.
-func peerPageFile(dir string) string { return filepath.Join(dir, "page.peers") }
+// peerDashboardAddressFile has the address at which the coordinator serves its dashboard to other machines that share the home.
+func peerDashboardAddressFile(dir string) string { return filepath.Join(dir, "page.peers") }
 
 // SavePeerPage records that address.
 func SavePeerPage(dir, addr string) error {
-	return writeLine(peerPageFile(dir), addr, "write the dashboard's address for other machines")
+	return writeLine(peerDashboardAddressFile(dir), addr, "write the dashboard's address for other machines")
 }
 
 // loginFile has the address at which commands look for a coordinator, after a login.
@@ -89,7 +89,7 @@ func loginFile(dir string) string { return filepath.Join(dir, "identities", "log
 func Address(dir string) string { return readLine(addressFile(dir)) }
 
 // PageAddress returns the address of the home's dashboard; empty if none has run, or if it ended in order.
-func PageAddress(dir string) string { return readLine(pageFile(dir)) }
+func PageAddress(dir string) string { return readLine(dashboardAddressFile(dir)) }
 
 // SaveLogin keeps the address at which commands look for a coordinator.
 func SaveLogin(dir, addr string) error {
@@ -121,5 +121,5 @@ func removeLine(file, line string) {
 
 // ExpectNoRestart records that the home's coordinator was stopped for good, so that commands do not wait for it.
 func ExpectNoRestart(dir string) {
-	_ = os.Remove(stoppedFile(dir)) // otherwise, they wait for a few seconds
+	_ = os.Remove(stopTimeFile(dir)) // otherwise, they wait for a few seconds
 }

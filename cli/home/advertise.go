@@ -21,9 +21,9 @@ func CheckAdvertised(addr string) error {
 	return nil
 }
 
-// advertised returns the address that the home's coordinator advertises, if addr is only a local way to reach that coordinator. A name
+// advertisedAddress returns the address that the home's coordinator advertises, if addr is only a local way to reach that coordinator. A name
 // that the user chose takes precedence, so the result is empty for it.
-func advertised(dir, addr string) string {
+func advertisedAddress(dir, addr string) string {
 	host, _, _ := net.SplitHostPort(addr) // without a host, the address is not local
 	if IsOwnAddress(dir, addr) || host == "localhost" || net.ParseIP(host).IsLoopback() {
 		return readLine(advertiseFile(dir))

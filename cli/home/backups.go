@@ -19,8 +19,8 @@ import (
 // DefaultBackupEvery is the time between two regular backups.
 const DefaultBackupEvery = 10 * time.Minute
 
-// backUp periodically adds a backup of the home to a directory, until ctx is done.
-func (s *Server) backUp(ctx context.Context, dir string, every time.Duration, log *slog.Logger) {
+// backUpPeriodically periodically adds a backup of the home to a directory, until ctx is done.
+func (s *Server) backUpPeriodically(ctx context.Context, dir string, every time.Duration, log *slog.Logger) {
 	snapshot := func(add func(name string, f *os.File) error) error {
 		return s.stores.Snapshot(func(name string, f *os.File) error {
 			if err := ctx.Err(); err != nil {
@@ -40,7 +40,7 @@ func (s *Server) backUp(ctx context.Context, dir string, every time.Duration, lo
 		case ctx.Err() != nil:
 			return
 		case errors.As(err, &replaced):
-			s.replaced <- replaced
+			s.takeoverErr <- replaced
 			return
 		case err != nil:
 			if s.Coordinator.BackedUp(ctx, dir, err) == 2 && s.notifier != nil { // the first may fail by chance
@@ -64,7 +64,7 @@ func (s *Server) backUp(ctx context.Context, dir string, every time.Duration, lo
 // TakeOver is Restore for a coordinator that replaces another one, using its backup. It does nothing if the other one still responds.
 func TakeOver(dir, from string) (asOf time.Time, err error) {
 	old := backup.WriterOf(from)
-	if addr, err := reach(old.Address, old.Machine); err == nil && addr != "" {
+	if addr, err := addressFromThisMachine(old.Address, old.Machine); err == nil && addr != "" {
 		if c, err := net.DialTimeout("tcp", addr, 2*time.Second); err == nil {
 			_ = c.Close() // nothing was said
 			return asOf, fmt.Errorf("%w: the coordinator that wrote this backup is still running at %s\nhint: stop it first; to inspect the backup, restore it into another --home", sweeps.ErrConflict, addr)
@@ -82,29 +82,29 @@ func generationOf(w backup.Writer) sweeps.Generation {
 	return sweeps.Generation{Term: w.Restored, Where: w.Address}
 }
 
-// stepDown ends this coordinator if a worker knows a later one with the same records, and that one answers. Its certificate shows that it
+// stepDownIfReplaced ends this coordinator if a worker knows a later one with the same records, and that one answers. Its certificate shows that it
 // has the same members.
-func (s *Server) stepDown(by sweeps.Generation) {
-	own, _, err := identity(s.dir, Address(s.dir), sweeps.RoleUser)
+func (s *Server) stepDownIfReplaced(by sweeps.Generation) {
+	own, _, err := loadIdentity(s.dir, Address(s.dir), sweeps.RoleUser)
 	if err != nil || own == nil || s.Members == nil || by.Where == generationOf(s.writer).Where || wire.Whose(by.Where, []*wire.Identity{own}) < 0 {
 		return // the worker is refused in any case
 	}
 	host, _, _ := net.SplitHostPort(by.Where) // it answered
 	select {
-	case s.replaced <- &backup.ReplacedError{By: backup.Writer{Machine: host, Address: by.Where}}:
+	case s.takeoverErr <- &backup.ReplacedError{By: backup.Writer{Machine: host, Address: by.Where}}:
 	default: // it is ending already
 	}
 }
 
-// claimFolders records this coordinator in the backup directories. An error means that another coordinator has replaced it.
-func (s *Server) claimFolders(o Options) error {
-	for _, folder := range []string{o.BackupTo, o.Restored} {
-		err := s.writer.Claim(folder)
+// claimBackupDirs records this coordinator in the backup directories. An error means that another coordinator has replaced it.
+func (s *Server) claimBackupDirs(o Options) error {
+	for _, dir := range []string{o.BackupTo, o.Restored} {
+		err := s.writer.Claim(dir)
 		if replaced := (*backup.ReplacedError)(nil); errors.As(err, &replaced) {
 			return replaced
 		}
 		if err != nil {
-			o.Log.Warn("cannot record this coordinator in the backup directory; the previous coordinator will not notice that it was replaced", "directory", folder, "err", err)
+			o.Log.Warn("cannot record this coordinator in the backup directory; the previous coordinator will not notice that it was replaced", "directory", dir, "err", err)
 		}
 	}
 	return nil

@@ -27,10 +27,10 @@ type Client struct {
 	Advertised string
 	Link       *Link // nil unless the coordinator is reached through ssh
 
-	identity *wire.Identity    // of a member
-	file     string            // of the identity
-	embedded *bufconn.Listener // of the home's files
-	closers  []func()
+	identity         *wire.Identity    // of a member
+	identityFile     string            // of the identity
+	embeddedListener *bufconn.Listener // of the home's files
+	closers          []func()
 }
 
 // Close ends the connection, and what this process started for it.
@@ -117,11 +117,11 @@ func (c *Client) KeepMember(ctx context.Context) error {
 	if err := c.Renew(ctx, c.identity); err != nil {
 		return err
 	}
-	return saveIdentity(c.file, c.identity)
+	return saveIdentity(c.identityFile, c.identity)
 }
 
-// has reports whether all the sweeps exist.
-func (c *Client) has(ctx context.Context, names []string) bool {
+// hasSweeps reports whether all the sweeps exist.
+func (c *Client) hasSweeps(ctx context.Context, names []string) bool {
 	for _, name := range names {
 		if _, err := c.Sweep(ctx, name); errors.Is(err, sweeps.ErrNotFound) {
 			return false

@@ -68,7 +68,7 @@ func (r Route) Connect(ctx context.Context, to Purpose, sweep ...string) (c *Cli
 	if r.SSHLogin() != "" {
 		c, err = r.connectSSH(ctx, to, sweep)
 	} else {
-		c, err = r.connectPatiently(ctx, func() (*Client, error) { return r.connect(ctx, to, sweep) })
+		c, err = r.connectWithRetry(ctx, func() (*Client, error) { return r.connect(ctx, to, sweep) })
 	}
 	if err == nil && r.OnConnect != nil {
 		r.OnConnect(ctx, c)
@@ -92,60 +92,60 @@ func (r Route) ConnectToSweep(ctx context.Context, to Purpose, sweep string) (*C
 
 func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client, error) {
 	if r.Coordinator != "" && !r.HomeFirst {
-		return r.dialPatiently(r.Coordinator)
+		return r.dialWithRetry(r.Coordinator)
 	}
-	if c, err := r.insteadOfHome(ctx, to); c != nil || err != nil {
+	if c, err := r.connectToLoginIfPreferred(ctx, to); c != nil || err != nil {
 		return c, err
 	}
 	if c, err := r.OnHome(ctx, to, sweep...); c != nil || err != nil {
 		return c, err
 	}
 	if to == ToAdd && r.HomeFirst {
-		return alone(r.Home, true, nil)
+		return openEmbedded(r.Home, true, nil)
 	}
 	if r.Coordinator != "" && !IsSSH(r.Coordinator) {
-		return r.dialPatiently(r.Coordinator)
+		return r.dialWithRetry(r.Coordinator)
 	}
 	login := r.TokenLogin()
 	addr := login
 	if addr == "" {
 		var err error
 		if addr, err = r.Default(); err != nil && to == ToAdd {
-			return alone(r.Home, true, nil)
+			return openEmbedded(r.Home, true, nil)
 		} else if err != nil {
 			return nil, err
 		}
 	}
-	c, err := r.dialPatiently(addr)
+	c, err := r.dialWithRetry(addr)
 	if err != nil {
 		return nil, err
 	}
 	if answers, _ := c.Answers(WithoutRetry(ctx)); !answers {
 		c.Close()
 		if to == ToAdd {
-			return alone(r.Home, true, nil)
+			return openEmbedded(r.Home, true, nil)
 		}
 		if login != "" {
-			return nil, silent(login)
+			return nil, loginNoResponseError(login)
 		}
-		return nil, silentError{fmt.Errorf("%w: no coordinator is running on the home %s or at %s\nhint: start one with `swath coordinator`, or give its address with --coordinator HOST:PORT",
+		return nil, noResponseError{fmt.Errorf("%w: no coordinator is running on the home %s or at %s\nhint: start one with `swath coordinator`, or give its address with --coordinator HOST:PORT",
 			sweeps.ErrUnavailable, r.Home, addr)}
 	}
 	return c, nil
 }
 
-// systemAccounts is the first number of a user's account. Lower ones belong to services, which are meant to be shared.
-const systemAccounts = 1000
+// firstUserUID is the first number of a user's account. Lower ones belong to services, which are meant to be shared.
+const firstUserUID = 1000
 
 // Default returns the default address. The error says that the coordinator there belongs to another user: on a machine with
 // several users, nobody should run programs in another account by accident.
 func (r Route) Default() (string, error) {
-	who := access.Listening(DefaultAddress)
-	if !who.Known || who.Own() || who.ID < systemAccounts {
+	account := access.Listening(DefaultAddress)
+	if !account.Known || account.Own() || account.ID < firstUserUID {
 		return DefaultAddress, nil
 	}
 	return "", fmt.Errorf("%w: no coordinator is running on the home %s, and the one at %s belongs to %s\nhint: start your own with `swath coordinator --listen 127.0.0.1:0`, or use that one with --coordinator %s",
-		sweeps.ErrUnavailable, r.Home, DefaultAddress, who, DefaultAddress)
+		sweeps.ErrUnavailable, r.Home, DefaultAddress, account, DefaultAddress)
 }
 
 // OnHome returns a client of the coordinator that runs on the home. If none runs, it returns a client of the home's
@@ -161,9 +161,9 @@ func (r Route) OnHome(ctx context.Context, to Purpose, sweep ...string) (*Client
 	needsCoordinator := to == ToChange || to == ToRun
 	needsSweep := to == ToEnd || to == ToWork
 	for began := time.Now(); ; {
-		c, err := alone(r.Home, to == ToTidy || to == ToAdd || to == ToEnd, sweep)
+		c, err := openEmbedded(r.Home, to == ToTidy || to == ToAdd || to == ToEnd, sweep)
 		switch {
-		case err == nil && needsCoordinator, err == nil && needsSweep && !c.has(ctx, sweep):
+		case err == nil && needsCoordinator, err == nil && needsSweep && !c.hasSweeps(ctx, sweep):
 			c.Close()
 			return nil, nil
 		case err == nil:
@@ -171,13 +171,13 @@ func (r Route) OnHome(ctx context.Context, to Purpose, sweep ...string) (*Client
 		case !errors.Is(err, sweeps.ErrConflict):
 			return nil, err
 		}
-		patience, held := 3*time.Second, (*fileio.HeldError)(nil)
+		timeout, held := 3*time.Second, (*fileio.HeldError)(nil)
 		if errors.As(err, &held) && held.MaybeDead {
-			patience += fileio.StaleAfter()
+			timeout += fileio.StaleAfter()
 		}
-		over := time.Since(began) > patience
+		timedOut := time.Since(began) > timeout
 		addr, err := Reach(r.Home)
-		if err != nil && (over || held == nil || !held.MaybeDead) {
+		if err != nil && (timedOut || held == nil || !held.MaybeDead) {
 			return nil, err
 		}
 		if addr != "" {
@@ -188,7 +188,7 @@ func (r Route) OnHome(ctx context.Context, to Purpose, sweep ...string) (*Client
 				c.Close()
 			}
 		}
-		if over {
+		if timedOut {
 			return nil, fmt.Errorf("%w: another swath process is using the home %s, but no coordinator responds there\nhint: try again, or give its address with --coordinator HOST:PORT",
 				sweeps.ErrUnavailable, r.Home)
 		}
@@ -223,7 +223,7 @@ func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Cl
 	if IsSSH(addr) {
 		return nil, fmt.Errorf("%w: a worker cannot connect through %s\nhint: use the join command that `swath token create` prints, or start workers on servers with `swath up HOST...`", sweeps.ErrInvalid, addr)
 	}
-	i, file, err := identity(r.Home, addr, role)
+	i, file, err := loadIdentity(r.Home, addr, role)
 	if err != nil {
 		return nil, err
 	}
@@ -231,26 +231,26 @@ func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Cl
 		opts = append(opts, wire.As(i))
 	}
 	if role == sweeps.RoleWorker && !r.Proxy && !strings.HasPrefix(addr, "unix:") {
-		opts = append(opts, wire.Following(r.addresses(addr, i)))
+		opts = append(opts, wire.Following(r.candidateAddresses(addr, i)))
 	}
 	c, err := dial(addr, opts...)
 	if err != nil {
 		return nil, err
 	}
 	c.Member = i != nil
-	c.identity, c.file = i, file
-	if file == ownerFile(r.Home) || IsOwnAddress(r.Home, addr) {
-		c.Advertised = advertised(r.Home, addr)
+	c.identity, c.identityFile = i, file
+	if file == ownerIdentityFile(r.Home) || IsOwnAddress(r.Home, addr) {
+		c.Advertised = advertisedAddress(r.Home, addr)
 	}
 	_ = c.KeepMember(context.Background()) // there is a month left to try again
 	return c, nil
 }
 
-// addresses returns a function with the addresses at which the coordinator at addr may be by now: that of the last login, if it was to the
+// candidateAddresses returns a function with the addresses at which the coordinator at addr may be by now: that of the last login, if it was to the
 // same coordinator, and that of the coordinator of this home or of a job's launcher, if it is that one.
 // The last login may also be to another coordinator, which only a
 // member can tell. The address in a service's token is older than a login.
-func (r Route) addresses(addr string, i *wire.Identity) func() []string {
+func (r Route) candidateAddresses(addr string, i *wire.Identity) func() []string {
 	wasAt := map[string]string{} // by home
 	homes := slices.DeleteFunc([]string{r.Home, launch.LauncherHome()}, func(dir string) bool { return dir == "" })
 	for _, dir := range homes {
@@ -267,7 +267,7 @@ func (r Route) addresses(addr string, i *wire.Identity) func() []string {
 		}
 		switch login := r.TokenLogin(); {
 		case i == nil || login == "" || slices.Contains(list, login):
-		case r.Token && r.joined(login, i.Fingerprint()):
+		case r.Token && r.hasJoined(login, i.Fingerprint()):
 			list = slices.Insert(list, 0, login)
 		default:
 			list = append(list, login)
@@ -276,10 +276,10 @@ func (r Route) addresses(addr string, i *wire.Identity) func() []string {
 	}
 }
 
-// joined reports whether the home has joined the coordinator with this fingerprint at an address.
-func (r Route) joined(addr, fingerprint string) bool {
+// hasJoined reports whether the home has joined the coordinator with this fingerprint at an address.
+func (r Route) hasJoined(addr, fingerprint string) bool {
 	return slices.ContainsFunc([]sweeps.Role{sweeps.RoleWorker, sweeps.RoleUser}, func(role sweeps.Role) bool {
-		return slices.ContainsFunc(members(r.Home, role), func(m member) bool {
+		return slices.ContainsFunc(storedIdentities(r.Home, role), func(m storedIdentity) bool {
 			return m.file == identityFile(r.Home, addr, role) && m.Fingerprint() == fingerprint
 		})
 	})

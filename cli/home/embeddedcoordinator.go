@@ -18,14 +18,14 @@ import (
 )
 
 // Read returns a client that reads the home's files. The error is sweeps.ErrConflict if another process works on them.
-func Read(dir string) (*Client, error) { return alone(dir, false, nil) }
+func Read(dir string) (*Client, error) { return openEmbedded(dir, false, nil) }
 
-// alone serves the home's files to this process alone, over the usual protocol in memory. Without write the files are
+// openEmbedded serves the home's files to this process alone, over the usual protocol in memory. Without write the files are
 // only read. With write a coordinator runs in this process, which leaves all sweeps alone except those in end. The
 // trials that workers hold of these sweeps are given up at once, because no worker can connect. The workers learn of it
 // from the next coordinator.
-func alone(dir string, write bool, end []string) (*Client, error) {
-	stores, err := open(dir, opening{readOnly: !write, wait: atOnce})
+func openEmbedded(dir string, write bool, end []string) (*Client, error) {
+	stores, err := openStores(dir, openOptions{readOnly: !write, lockTimeout: noLockWait})
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func alone(dir string, write bool, end []string) (*Client, error) {
 		cfg.Lease = time.Millisecond
 	}
 	c := newCoordinator(stores, "", coordinator.Config{
-		Dispatch: cfg, Log: log, Home: stores.Identity, SharedMount: readLine(sharedFile(dir)),
+		Dispatch: cfg, Log: log, Home: stores.Identity, SharedMount: readLine(sharedCheckpointsFile(dir)),
 		Dormant: func(sw *sweeps.Sweep) bool {
 			return !slices.Contains(end, sw.Name) && !slices.Contains(end, string(sw.ID))
 		},
@@ -61,7 +61,7 @@ func alone(dir string, write bool, end []string) (*Client, error) {
 		stop()
 		return nil, errors.Join(err, stores.Close())
 	}
-	return &Client{Client: cl, Offline: true, embedded: listener, closers: []func(){
+	return &Client{Client: cl, Offline: true, embeddedListener: listener, closers: []func(){
 		func() { _ = stores.Close() },
 		stop,
 		func() { server.Stop(); <-served },

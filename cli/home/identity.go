@@ -28,16 +28,16 @@ func identityFile(dir, addr string, role sweeps.Role) string {
 	return filepath.Join(dir, "identities", name+".pem")
 }
 
-// ownerFile is the identity of the processes that can read the coordinator's home. It exists while an encrypted
+// ownerIdentityFile is the identity of the processes that can read the coordinator's home. It exists while an encrypted
 // coordinator runs.
-func ownerFile(dir string) string { return filepath.Join(accessFolder(dir), "owner.pem") }
+func ownerIdentityFile(dir string) string { return filepath.Join(accessDir(dir), "owner.pem") }
 
-// accessFolder has the certificate authority, the tokens and the members of the home's coordinator.
-func accessFolder(dir string) string { return filepath.Join(dir, "access") }
+// accessDir has the certificate authority, the tokens and the members of the home's coordinator.
+func accessDir(dir string) string { return filepath.Join(dir, "access") }
 
-// identity returns the home's identity for the coordinator at an address, and its file; nil if the home has not joined
+// loadIdentity returns the home's identity for the coordinator at an address, and its file; nil if the home has not joined
 // that coordinator. A worker prefers its own identity, and everybody else prefers the user's.
-func identity(dir, addr string, role sweeps.Role) (*wire.Identity, string, error) {
+func loadIdentity(dir, addr string, role sweeps.Role) (*wire.Identity, string, error) {
 	roles := []sweeps.Role{sweeps.RoleUser, sweeps.RoleWorker}
 	if role == sweeps.RoleWorker {
 		roles = []sweeps.Role{sweeps.RoleWorker, sweeps.RoleUser}
@@ -48,13 +48,13 @@ func identity(dir, addr string, role sweeps.Role) (*wire.Identity, string, error
 	}
 	own := IsOwnAddress(dir, addr)
 	if own {
-		list = slices.Insert(list, 0, ownerFile(dir))
+		list = slices.Insert(list, 0, ownerIdentityFile(dir))
 	} else { // addr may be another name of the home's coordinator
-		list = slices.Insert(list, 1, ownerFile(dir))
+		list = slices.Insert(list, 1, ownerIdentityFile(dir))
 	}
 	for _, file := range list {
 		text, err := os.ReadFile(file)
-		isGuess := file == ownerFile(dir) && !own
+		isGuess := file == ownerIdentityFile(dir) && !own
 		if errors.Is(err, fs.ErrNotExist) || (err != nil && isGuess) {
 			continue
 		}
@@ -70,17 +70,17 @@ func identity(dir, addr string, role sweeps.Role) (*wire.Identity, string, error
 		}
 		return i, file, nil
 	}
-	return moved(dir, addr, roles)
+	return identityForMovedCoordinator(dir, addr, roles)
 }
 
-// member is an identity in the directory of a home.
-type member struct {
+// storedIdentity is an identity in the directory of a home.
+type storedIdentity struct {
 	*wire.Identity
 	file string
 }
 
-// members returns the identities of a home for a role that have not expired.
-func members(dir string, role sweeps.Role) (list []member) {
+// storedIdentities returns the identities of a home for a role that have not expired.
+func storedIdentities(dir string, role sweeps.Role) (list []storedIdentity) {
 	found, _ := filepath.Glob(filepath.Join(dir, "identities", "*.pem")) // the pattern has no mistake
 	for _, file := range found {
 		if strings.HasSuffix(file, ".worker.pem") != (role == sweeps.RoleWorker) {
@@ -88,18 +88,18 @@ func members(dir string, role sweeps.Role) (list []member) {
 		}
 		if text, err := os.ReadFile(file); err == nil {
 			if i, err := wire.ParseIdentity(text); err == nil && time.Now().Before(i.Expires()) {
-				list = append(list, member{i, file})
+				list = append(list, storedIdentity{i, file})
 			}
 		}
 	}
 	return list
 }
 
-// moved returns the identity for a coordinator that the home joined at another address. The certificate of the coordinator
+// identityForMovedCoordinator returns the identity for a coordinator that the home joined at another address. The certificate of the coordinator
 // shows which one it is. From then on, the home knows it at both addresses.
-func moved(dir, addr string, roles []sweeps.Role) (*wire.Identity, string, error) {
+func identityForMovedCoordinator(dir, addr string, roles []sweeps.Role) (*wire.Identity, string, error) {
 	for _, role := range roles {
-		list := members(dir, role)
+		list := storedIdentities(dir, role)
 		identities := make([]*wire.Identity, len(list))
 		for i, m := range list {
 			identities[i] = m.Identity
@@ -120,7 +120,7 @@ func moved(dir, addr string, roles []sweeps.Role) (*wire.Identity, string, error
 // only at its first start, and can be restarted with the same command line. If the coordinator rejects the token, the
 // address is returned with the error.
 func (r Route) JoinWith(ctx context.Context, text string, role sweeps.Role, name string) (addr string, i *wire.Identity, err error) {
-	addr, token, err := splitJoin(text)
+	addr, token, err := splitAddressAndToken(text)
 	if err != nil {
 		return "", nil, err
 	}
@@ -131,7 +131,7 @@ func (r Route) JoinWith(ctx context.Context, text string, role sweeps.Role, name
 			return "", nil, err
 		}
 		defer func() { _ = lock.Close() }() // the lock goes with it
-		for _, m := range members(r.Home, role) {
+		for _, m := range storedIdentities(r.Home, role) {
 			if !strings.HasSuffix(token, "."+m.Fingerprint()) {
 				continue
 			}
@@ -150,7 +150,7 @@ func (r Route) JoinWith(ctx context.Context, text string, role sweeps.Role, name
 
 // DiscardToken invalidates the single-use token in HOST:PORT/TOKEN, which JoinWith leaves unused if the home is already a member.
 func (r Route) DiscardToken(ctx context.Context, text string) error {
-	addr, token, err := splitJoin(text)
+	addr, token, err := splitAddressAndToken(text)
 	if err != nil {
 		return err
 	}
@@ -196,11 +196,11 @@ func saveIdentity(file string, i *wire.Identity) error {
 }
 
 // Members opens the home's authority for a dashboard without a coordinator.
-func Members(dir string) (*access.Authority, error) { return access.Open(accessFolder(dir), time.Now) }
+func Members(dir string) (*access.Authority, error) { return access.Open(accessDir(dir), time.Now) }
 
-// openAccess opens the home's authority for a coordinator that other machines can reach, and makes the identity of
+// openAuthorityAsOwner opens the home's authority for a coordinator that other machines can reach, and makes the identity of
 // the home's own processes.
-func openAccess(dir string) (*access.Authority, error) {
+func openAuthorityAsOwner(dir string) (*access.Authority, error) {
 	authority, err := Members(dir)
 	if err != nil {
 		return nil, err
@@ -209,5 +209,5 @@ func openAccess(dir string) (*access.Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	return authority, saveIdentity(ownerFile(dir), i)
+	return authority, saveIdentity(ownerIdentityFile(dir), i)
 }

@@ -2,6 +2,6 @@ package home
 
 // Lasts reports whether a client's coordinator keeps running when its sweeps have ended, unlike that of a `swath run`.
 func (r Route) Lasts(c *Client) bool {
-	ofRun, _ := reach(readLine(runFile(r.Home)), Machine(r.Home)) // the client is not of a run that it cannot reach
+	ofRun, _ := addressFromThisMachine(readLine(runAddressFile(r.Home)), Machine(r.Home)) // the client is not of a run that it cannot reach
 	return !c.Offline && c.Addr != ofRun
 }

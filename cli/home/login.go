@@ -53,8 +53,8 @@ func (r Route) Logout() error {
 }
 
 // Only returns the route to one place: the coordinator of the last login, or what the user named, or else the home.
-func (r Route) Only(login bool) Route {
-	if login {
+func (r Route) Only(atLogin bool) Route {
+	if atLogin {
 		r.Coordinator, r.HomeFirst = r.Login(), false
 	} else if r.Coordinator == "" {
 		r.HomeFirst = true
@@ -80,7 +80,7 @@ func (r Route) AtLogin(ctx context.Context, within time.Duration) (*Client, erro
 	defer cancel()
 	answers, err := c.Answers(ctx)
 	if !answers {
-		err = silent(login)
+		err = loginNoResponseError(login)
 	}
 	if err != nil {
 		c.Close()
@@ -89,64 +89,64 @@ func (r Route) AtLogin(ctx context.Context, within time.Duration) (*Client, erro
 	return c, nil
 }
 
-func silent(login string) error {
-	return silentError{fmt.Errorf("%w: the coordinator of the last swath login, %s, does not respond\nhint: start it, or if its address has changed, run `swath login HOST:PORT`", sweeps.ErrUnavailable, login)}
+func loginNoResponseError(login string) error {
+	return noResponseError{fmt.Errorf("%w: the coordinator of the last swath login, %s, does not respond\nhint: start it, or if its address has changed, run `swath login HOST:PORT`", sweeps.ErrUnavailable, login)}
 }
 
-// insteadOfHome returns a client of the coordinator of the last login if the command means that one, although there is a home. If both
+// connectToLoginIfPreferred returns a client of the coordinator of the last login if the command means that one, although there is a home. If both
 // have what the command names, the user is told which one is meant.
-func (r Route) insteadOfHome(ctx context.Context, to Purpose) (*Client, error) {
+func (r Route) connectToLoginIfPreferred(ctx context.Context, to Purpose) (*Client, error) {
 	login := r.Login()
 	if login == "" || r.Coordinator != "" || r.HomeFirst || to == ToReadHome || !Exists(r.Home) {
 		return nil, nil
 	}
-	own, err := r.OnHome(ctx, ToRead)
-	if own == nil || err != nil {
+	local, err := r.OnHome(ctx, ToRead)
+	if local == nil || err != nil {
 		return nil, err
 	}
-	defer own.Close()
-	here := own.find(ctx, r.Subject)
-	stays := !own.Offline && readLine(runFile(r.Home)) != own.Addr // its coordinator is not that of a `swath run`
+	defer local.Close()
+	localID := local.findSweepID(ctx, r.Subject)
+	isLongLived := !local.Offline && readLine(runAddressFile(r.Home)) != local.Addr // its coordinator is not that of a `swath run`
 	switch {
-	case own.Addr == login, own.Offline && to == ToChange:
+	case local.Addr == login, local.Offline && to == ToChange:
 		return nil, nil // there is no choice
-	case stays && r.Subject == "":
-		r.say("using the home %s, where a coordinator is running. For the coordinator of the last login, add --coordinator %s", r.Home, login)
+	case isLongLived && r.Subject == "":
+		r.printNote("using the home %s, where a coordinator is running. For the coordinator of the last login, add --coordinator %s", r.Home, login)
 		return nil, nil
 	}
-	only, wait := here == "" && (r.Subject != "" || to == ToChange), ShortWait // whether the home cannot stand in
-	if only {
+	needsLogin, wait := localID == "" && (r.Subject != "" || to == ToChange), ShortWait // whether the home cannot stand in
+	if needsLogin {
 		wait = longWait
 	}
-	lab, err := r.AtLogin(ctx, wait)
-	if only && err != nil {
+	remote, err := r.AtLogin(ctx, wait)
+	if needsLogin && err != nil {
 		return nil, err
 	}
 	if err != nil {
-		r.say("warning: using the home %s, because %s", r.Home, strings.TrimPrefix(err.Error(), sweeps.ErrUnavailable.Error()+": "))
+		r.printNote("warning: using the home %s, because %s", r.Home, strings.TrimPrefix(err.Error(), sweeps.ErrUnavailable.Error()+": "))
 		return nil, nil
 	}
-	there := lab.find(ctx, r.Subject)
+	remoteID := remote.findSweepID(ctx, r.Subject)
 	switch {
 	case r.Subject == "":
-		r.say("using the coordinator of the last login, %s. For the home, add --home %s", login, r.Home)
-	case here == "":
-	case there == "", here == there && own.mayBe(ctx, lab, here):
-		lab.Close()
+		r.printNote("using the coordinator of the last login, %s. For the home, add --home %s", login, r.Home)
+	case localID == "":
+	case remoteID == "", localID == remoteID && local.mayBeSameCoordinator(ctx, remote, localID):
+		remote.Close()
 		return nil, nil
-	case !stays:
-		r.say("using %s at the coordinator of the last login, %s. For the one in the home, add --home %s", r.Subject, login, r.Home)
+	case !isLongLived:
+		r.printNote("using %s at the coordinator of the last login, %s. For the one in the home, add --home %s", r.Subject, login, r.Home)
 	default:
-		r.say("using %s in the home %s. For the one at the coordinator of the last login, add --coordinator %s", r.Subject, r.Home, login)
-		lab.Close()
+		r.printNote("using %s in the home %s. For the one at the coordinator of the last login, add --coordinator %s", r.Subject, r.Home, login)
+		remote.Close()
 		return nil, nil
 	}
-	return lab, nil
+	return remote, nil
 }
 
-// mayBe reports whether two clients that have the same sweep may reach the same coordinator under two names. A home that was restored on
+// mayBeSameCoordinator reports whether two clients that have the same sweep may reach the same coordinator under two names. A home that was restored on
 // another machine also has the same sweeps, and they continue there.
-func (c *Client) mayBe(ctx context.Context, other *Client, id sweeps.SweepID) bool {
+func (c *Client) mayBeSameCoordinator(ctx context.Context, other *Client, id sweeps.SweepID) bool {
 	if c.Offline {
 		return false
 	}
@@ -158,15 +158,15 @@ func (c *Client) mayBe(ctx context.Context, other *Client, id sweeps.SweepID) bo
 	return err == nil && ours.Counts == theirs.Counts && ours.Ended.Equal(theirs.Ended)
 }
 
-func (r Route) say(format string, args ...any) {
+func (r Route) printNote(format string, args ...any) {
 	if r.Say != nil {
 		r.Say(format, args...)
 	}
 }
 
-// find returns the id of the sweep that a command names: by its name, its id or a pattern, or by one of its trials. It is empty if there
+// findSweepID returns the id of the sweep that a command names: by its name, its id or a pattern, or by one of its trials. It is empty if there
 // is none.
-func (c *Client) find(ctx context.Context, subject string) sweeps.SweepID {
+func (c *Client) findSweepID(ctx context.Context, subject string) sweeps.SweepID {
 	if subject == "" {
 		return ""
 	}

@@ -15,89 +15,89 @@ import (
 // Records gives a dashboard the records of a home without a coordinator. The files are open only during requests and
 // for a moment after, so that a coordinator can start at any time.
 type Records struct {
-	dir    string
-	turn   sync.RWMutex // a change needs the files alone
-	mu     sync.Mutex
-	c      *coordinator.Coordinator
-	stores *stores
-	users  int
-	timer  *time.Timer
+	dir      string
+	accessMu sync.RWMutex // a change needs the files alone
+	mu       sync.Mutex
+	c        *coordinator.Coordinator
+	stores   *stores
+	readers  int
+	timer    *time.Timer
 }
 
 // NewRecords returns the records of a home, for the times when no coordinator runs.
 func NewRecords(dir string) *Records {
 	if !InUse(dir) {
-		_ = os.Remove(pageFile(dir)) // of a coordinator that was killed: another page may have the address by now
+		_ = os.Remove(dashboardAddressFile(dir)) // of a coordinator that was killed: another page may have the address by now
 	}
 	return &Records{dir: dir}
 }
 
-// moment is how long the files stay open after a request, because a page sends several requests in a row. A starting
+// closeDelay is how long the files stay open after a request, because a page sends several requests in a row. A starting
 // coordinator waits longer than this for the files.
-const moment = 100 * time.Millisecond
+const closeDelay = 100 * time.Millisecond
 
 // Open returns a coordinator that only reads. Call release after the request.
 func (r *Records) Open(context.Context) (c *coordinator.Coordinator, release func(), err error) {
-	r.turn.RLock()
+	r.accessMu.RLock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.c == nil {
-		stores, err := open(r.dir, opening{readOnly: true})
+		stores, err := openStores(r.dir, openOptions{readOnly: true})
 		if err != nil {
-			r.turn.RUnlock()
+			r.accessMu.RUnlock()
 			return nil, nil, err
 		}
 		r.stores = stores
 		r.c = newCoordinator(stores, "", coordinator.Config{Dispatch: coordinator.DefaultDispatch()})
 	}
-	r.users++
+	r.readers++
 	return r.c, r.release, nil
 }
 
 // OpenToChange returns a coordinator that records changes, and starts no trials. Call release after the request.
 func (r *Records) OpenToChange(context.Context) (c *coordinator.Coordinator, release func(), err error) {
-	r.turn.Lock()
+	r.accessMu.Lock()
 	r.Close()
-	stores, err := open(r.dir, opening{})
+	stores, err := openStores(r.dir, openOptions{})
 	if err != nil {
-		r.turn.Unlock()
+		r.accessMu.Unlock()
 		return nil, nil, err
 	}
 	c = newCoordinator(stores, "", coordinator.Config{
-		Dispatch: coordinator.DefaultDispatch(), Log: slog.New(slog.DiscardHandler), Home: stores.Identity, SharedMount: readLine(sharedFile(r.dir)),
+		Dispatch: coordinator.DefaultDispatch(), Log: slog.New(slog.DiscardHandler), Home: stores.Identity, SharedMount: readLine(sharedCheckpointsFile(r.dir)),
 		Dormant: func(*sweeps.Sweep) bool { return true },
 	})
 	stop, err := runEmbedded(c)
 	if err != nil {
-		defer r.turn.Unlock()
+		defer r.accessMu.Unlock()
 		return nil, nil, errors.Join(err, stores.Close())
 	}
 	return c, func() {
-		defer r.turn.Unlock()
+		defer r.accessMu.Unlock()
 		stop()
 		_ = stores.Close() // the change is committed
 	}, nil
 }
 
 func (r *Records) release() {
-	defer r.turn.RUnlock()
+	defer r.accessMu.RUnlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.users--
-	if r.users > 0 {
+	r.readers--
+	if r.readers > 0 {
 		return
 	}
 	if r.timer != nil {
 		r.timer.Stop()
 	}
-	r.timer = time.AfterFunc(moment, r.Close)
+	r.timer = time.AfterFunc(closeDelay, r.Close)
 }
 
 // Close closes the files, unless a request reads them.
 func (r *Records) Close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.users == 0 && r.stores != nil {
+	if r.readers == 0 && r.stores != nil {
 		_ = r.stores.Close() // it was only read
 		r.c, r.stores = nil, nil
 	}

@@ -61,7 +61,7 @@ func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting
 	if g.Stopped {
 		return nil, g, err
 	}
-	conn, err := c.rawConn(ctx)
+	conn, err := c.dialRaw(ctx)
 	if err != nil {
 		c.Close()
 		return nil, g, fmt.Errorf("%w: connect to the coordinator: %w", sweeps.ErrUnavailable, err)
@@ -85,13 +85,13 @@ func OwnDashboard(dir string) (*url.URL, *tls.Config, error) {
 	if err != nil || page.Host == "" {
 		return nil, nil, fmt.Errorf("%w: the coordinator serves no dashboard\nhint: restart it with --http 127.0.0.1:7421", sweeps.ErrUnavailable)
 	}
-	_, elsewhere := reach(page.Host, Machine(dir))
-	if peers := readLine(peerPageFile(dir)); elsewhere != nil && peers != "" {
-		if addr, err := reach(peers, Machine(dir)); err == nil {
+	_, elsewhere := addressFromThisMachine(page.Host, Machine(dir))
+	if peers := readLine(peerDashboardAddressFile(dir)); elsewhere != nil && peers != "" {
+		if addr, err := addressFromThisMachine(peers, Machine(dir)); err == nil {
 			page = &url.URL{Scheme: "https", Host: addr}
 		}
 	}
-	owner, _, _ := identity(dir, Address(dir), sweeps.RoleUser) // nil if the coordinator has no TLS
+	owner, _, _ := loadIdentity(dir, Address(dir), sweeps.RoleUser) // nil if the coordinator has no TLS
 	switch {
 	case page.Scheme == "https" && owner != nil:
 		return page, owner.DashboardTLS(), nil
@@ -108,15 +108,15 @@ func IsDashboardElsewhere(dir string) bool {
 	if err != nil {
 		return false
 	}
-	_, err = reach(page.Host, Machine(dir))
+	_, err = addressFromThisMachine(page.Host, Machine(dir))
 	return err != nil
 }
 
-// rawConn opens another connection to what the client is connected to.
-func (c *Client) rawConn(ctx context.Context) (net.Conn, error) {
+// dialRaw opens another connection to what the client is connected to.
+func (c *Client) dialRaw(ctx context.Context) (net.Conn, error) {
 	switch {
-	case c.embedded != nil:
-		return c.embedded.DialContext(ctx)
+	case c.embeddedListener != nil:
+		return c.embeddedListener.DialContext(ctx)
 	case c.identity == nil:
 		return new(net.Dialer).DialContext(ctx, "tcp", c.Addr)
 	}

@@ -44,7 +44,7 @@ func (r Route) Retry(ctx context.Context, try func() (again bool)) {
 	for try() && time.Since(began) < wait {
 		if !announced && time.Since(began) > time.Second {
 			announced = true
-			r.say("the coordinator does not respond; retrying for up to %s in case it is restarting", wait.Round(time.Second))
+			r.printNote("the coordinator does not respond; retrying for up to %s in case it is restarting", wait.Round(time.Second))
 		}
 		select {
 		case <-ctx.Done():
@@ -54,51 +54,51 @@ func (r Route) Retry(ctx context.Context, try func() (again bool)) {
 	}
 }
 
-// crashed reports whether the home's coordinator left its address behind. If it is not running, it was killed, and its service
+// mayHaveCrashed reports whether the home's coordinator left its address behind. If it is not running, it was killed, and its service
 // manager may be restarting it. A `swath run` is never restarted.
-func (r Route) crashed() bool {
+func (r Route) mayHaveCrashed() bool {
 	addr := Address(r.Home)
-	return addr != "" && readLine(runFile(r.Home)) != addr
+	return addr != "" && readLine(runAddressFile(r.Home)) != addr
 }
 
 // justStopped reports whether the home's coordinator was told to stop less than RestartWait ago, and has no successor yet.
 func (r Route) justStopped() bool {
-	stopped, err := time.Parse(time.RFC3339Nano, readLine(stoppedFile(r.Home)))
+	stopped, err := time.Parse(time.RFC3339Nano, readLine(stopTimeFile(r.Home)))
 	return err == nil && time.Since(stopped).Abs() < RestartWait && Address(r.Home) == ""
 }
 
 // MayRestart reports whether the home's coordinator, if it is not running, may be about to start again.
-func (r Route) MayRestart() bool { return r.crashed() || r.justStopped() }
+func (r Route) MayRestart() bool { return r.mayHaveCrashed() || r.justStopped() }
 
 // awaitRestart waits while the home's coordinator may be restarting. A command that took over the home meanwhile would keep the
 // coordinator from starting, or would give up the trials that its workers still run.
 func (r Route) awaitRestart(ctx context.Context) {
-	r.Retry(ctx, func() bool { return r.justStopped() || (r.crashed() && !InUse(r.Home)) })
+	r.Retry(ctx, func() bool { return r.justStopped() || (r.mayHaveCrashed() && !InUse(r.Home)) })
 }
 
-// silentError marks the errors that mean that no coordinator answered, as opposed to one that refused.
-type silentError struct{ error }
+// noResponseError marks the errors that mean that no coordinator answered, as opposed to one that refused.
+type noResponseError struct{ error }
 
-func (e silentError) Unwrap() error { return e.error }
+func (e noResponseError) Unwrap() error { return e.error }
 
-// connectPatiently repeats connect while a coordinator that is known to exist does not answer.
-func (r Route) connectPatiently(ctx context.Context, connect func() (*Client, error)) (c *Client, err error) {
+// connectWithRetry repeats connect while a coordinator that is known to exist does not answer.
+func (r Route) connectWithRetry(ctx context.Context, connect func() (*Client, error)) (c *Client, err error) {
 	r.Retry(ctx, func() bool {
 		c, err = connect()
-		return errors.As(err, new(silentError)) && (r.TokenLogin() != "" || r.MayRestart())
+		return errors.As(err, new(noResponseError)) && (r.TokenLogin() != "" || r.MayRestart())
 	})
 	return c, err
 }
 
-// dialPatiently is Dial for commands: the client repeats calls that fail because the coordinator is unreachable.
-func (r Route) dialPatiently(addr string) (*Client, error) {
+// dialWithRetry is Dial for commands: the client repeats calls that fail because the coordinator is unreachable.
+func (r Route) dialWithRetry(addr string) (*Client, error) {
 	return r.dial(addr, sweeps.RoleUser, append(r.dialOptions(), grpc.WithChainUnaryInterceptor(r.retryCall), grpc.WithChainStreamInterceptor(r.retryStream))...)
 }
 
 func (r Route) retryCall(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, call grpc.UnaryInvoker, opts ...grpc.CallOption) (err error) {
 	r.Retry(ctx, func() bool {
 		err = call(ctx, method, req, reply, conn, opts...)
-		return mayRepeat(method, err)
+		return isRetryable(method, err)
 	})
 	return err
 }
@@ -109,14 +109,14 @@ func (r Route) retryStream(
 ) (stream grpc.ClientStream, err error) {
 	r.Retry(ctx, func() bool {
 		stream, err = open(ctx, desc, conn, method, opts...)
-		return mayRepeat(method, err)
+		return isRetryable(method, err)
 	})
 	return stream, err
 }
 
-// mayRepeat reports whether a failed call can safely be sent again: it was never sent, or it only reads. A change that was sent may
+// isRetryable reports whether a failed call can safely be sent again: it was never sent, or it only reads. A change that was sent may
 // have been applied. gRPC distinguishes the causes only in the text.
-func mayRepeat(method string, err error) bool {
+func isRetryable(method string, err error) bool {
 	if status.Code(err) != codes.Unavailable {
 		return false
 	}

@@ -106,7 +106,7 @@ func TestOnlySafeCallsAreRepeated(t *testing.T) {
 		{"GetSweep", codes.Unavailable, "transport: authentication handshake failed", false},
 		{"GetSweep", codes.NotFound, "no such sweep", false},
 	} {
-		if got := mayRepeat("/swath.v1.SweepService/"+c.method, status.Error(c.code, c.text)); got != c.want {
+		if got := isRetryable("/swath.v1.SweepService/"+c.method, status.Error(c.code, c.text)); got != c.want {
 			t.Errorf("%s after %q: repeated %t, want %t", c.method, c.text, got, c.want)
 		}
 	}

@@ -73,18 +73,18 @@ type Server struct {
 	Coordinator *coordinator.Coordinator
 	Members     *access.Authority // nil if there are none
 
-	notifier  *notify.Notifier // nil if there are no channels
-	dir       string
-	grpc      *grpc.Server
-	dashboard Dashboard
-	page      string // the dashboard's address
-	stores    *stores
-	cancel    context.CancelFunc
-	backups   sync.WaitGroup
-	noBackups context.CancelFunc // ends them
-	writer    backup.Writer
-	replaced  chan error // signals that another coordinator has taken over the sweeps
-	ended     chan error // the results of Run and Serve, one each
+	notifier     *notify.Notifier // nil if there are no channels
+	dir          string
+	grpc         *grpc.Server
+	dashboard    Dashboard
+	dashboardURL string // the dashboard's address
+	stores       *stores
+	cancel       context.CancelFunc
+	backups      sync.WaitGroup
+	stopBackups  context.CancelFunc // ends them
+	writer       backup.Writer
+	takeoverErr  chan error // signals that another coordinator has taken over the sweeps
+	exitErrs     chan error // the results of Run and Serve, one each
 }
 
 // Serve starts a coordinator on the home.
@@ -115,7 +115,7 @@ func Serve(dir string, o Options) (*Server, error) {
 		}
 		unlisten = func() { _ = listener.Close(); o.Dashboard.Close() }
 	}
-	stores, err := open(dir, opening{log: o.Log})
+	stores, err := openStores(dir, openOptions{log: o.Log})
 	if err != nil {
 		unlisten()
 		if errors.Is(err, sweeps.ErrConflict) {
@@ -123,12 +123,12 @@ func Serve(dir string, o Options) (*Server, error) {
 		}
 		return nil, err
 	}
-	_ = os.Remove(ownerFile(dir)) // left by a coordinator that was killed
-	_ = os.Remove(runFile(dir))   // likewise
-	_ = os.Remove(pageFile(dir))  // likewise, and this coordinator may serve no dashboard
-	_ = os.Remove(peerPageFile(dir))
+	_ = os.Remove(ownerIdentityFile(dir))    // left by a coordinator that was killed
+	_ = os.Remove(runAddressFile(dir))       // likewise
+	_ = os.Remove(dashboardAddressFile(dir)) // likewise, and this coordinator may serve no dashboard
+	_ = os.Remove(peerDashboardAddressFile(dir))
 	_ = os.Remove(advertiseFile(dir))
-	ofCalls, ofPages, err := o.members(dir)
+	ofCalls, ofPages, err := o.openAuthorities(dir)
 	if err != nil {
 		unlisten()
 		return nil, errors.Join(err, stores.Close())
@@ -148,24 +148,24 @@ func Serve(dir string, o Options) (*Server, error) {
 	s = &Server{
 		Addr: listener.Addr().String(), Members: ofCalls, dir: dir, stores: stores,
 		Coordinator: newCoordinator(stores, o.BackupTo, coordinator.Config{
-			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Generation: generationOf(writer), Replaced: func(by sweeps.Generation) { s.stepDown(by) }, Dormant: o.Dormant, DiskFull: o.DiskFull, Channels: slices.Sorted(maps.Keys(o.Channels)), Pace: coordinator.DefaultPace,
+			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Generation: generationOf(writer), Replaced: func(by sweeps.Generation) { s.stepDownIfReplaced(by) }, Dormant: o.Dormant, DiskFull: o.DiskFull, Channels: slices.Sorted(maps.Keys(o.Channels)), Pace: coordinator.DefaultPace,
 			Quota: o.checkpointQuota(stores.Blobs), ArtifactQuota: o.artifactQuota(stores.Blobs), LogQuota: o.logQuota(stores.Blobs),
 			DefaultArtifactQuota: o.ArtifactQuota < 0, SharedDir: o.SharedCheckpoints, SharedMount: mount, SharedChanged: sharedChanged,
 		}),
-		ended: make(chan error, 2), replaced: make(chan error, 1),
+		exitErrs: make(chan error, 2), takeoverErr: make(chan error, 1),
 		writer: writer,
 	}
-	if err := s.claimFolders(o); err != nil {
+	if err := s.claimBackupDirs(o); err != nil {
 		unlisten()
 		return nil, errors.Join(err, stores.Close())
 	}
 	s.grpc = api.NewServer(s.Coordinator, o.Log, api.Options{Access: ofCalls, Pages: ofPages, OwnAccount: !o.Everybody})
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancel = cancel
-	go func() { s.ended <- s.Coordinator.Run(ctx) }()
+	go func() { s.exitErrs <- s.Coordinator.Run(ctx) }()
 	select {
 	case <-s.Coordinator.Ready(): // clients may submit as soon as they read that the coordinator is ready
-	case err := <-s.ended:
+	case err := <-s.exitErrs:
 		cancel()
 		unlisten()
 		return nil, errors.Join(err, stores.Close())
@@ -175,26 +175,26 @@ func Serve(dir string, o Options) (*Server, error) {
 		s.notifier.Follow(s.Coordinator)
 	}
 	var backing context.Context
-	backing, s.noBackups = context.WithCancel(ctx)
+	backing, s.stopBackups = context.WithCancel(ctx)
 	if o.BackupTo != "" {
-		s.backups.Go(func() { s.backUp(backing, o.BackupTo, o.BackupEvery, o.Log) })
+		s.backups.Go(func() { s.backUpPeriodically(backing, o.BackupTo, o.BackupEvery, o.Log) })
 	}
-	go func() { s.ended <- s.grpc.Serve(listener) }()
+	go func() { s.exitErrs <- s.grpc.Serve(listener) }()
 	s.dashboard = o.Dashboard
 	err = writeLine(machineFile(dir), fileio.Machine(), "write the name of the coordinator's machine")
 	if err == nil && o.Advertise != "" {
 		err = writeLine(advertiseFile(dir), o.Advertise, "write the advertised address")
 	}
 	if err == nil && o.Dormant != nil {
-		err = writeLine(runFile(dir), s.Addr, "write the address of this run")
+		err = writeLine(runAddressFile(dir), s.Addr, "write the address of this run")
 	}
 	if err == nil {
 		err = writeLine(addressFile(dir), s.Addr, "write the coordinator's address")
-		_ = os.Remove(stoppedFile(dir))
+		_ = os.Remove(stopTimeFile(dir))
 	}
 	if err == nil && s.dashboard != nil {
-		s.page = s.dashboard.Serve(s.Coordinator, ofPages)
-		err = writeLine(pageFile(dir), s.page, "write the dashboard's address")
+		s.dashboardURL = s.dashboard.Serve(s.Coordinator, ofPages)
+		err = writeLine(dashboardAddressFile(dir), s.dashboardURL, "write the dashboard's address")
 	}
 	if err != nil {
 		return nil, errors.Join(err, s.Stop())
@@ -202,11 +202,11 @@ func Serve(dir string, o Options) (*Server, error) {
 	return s, nil
 }
 
-// members opens the home's authority for the callers and the dashboard; nil for those without members.
-func (o Options) members(dir string) (ofCalls, ofPages *access.Authority, err error) {
+// openAuthorities opens the home's authority for the callers and the dashboard; nil for those without members.
+func (o Options) openAuthorities(dir string) (ofCalls, ofPages *access.Authority, err error) {
 	switch {
 	case o.Members:
-		ofCalls, err = openAccess(dir)
+		ofCalls, err = openAuthorityAsOwner(dir)
 		ofPages = ofCalls
 	case o.Dashboard != nil && o.Dashboard.HasMembers():
 		ofPages, err = Members(dir)
@@ -250,8 +250,8 @@ func (s *Server) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return s.stopForRestart()
-	case err := <-s.ended:
-		s.ended <- nil // Stop receives two results
+	case err := <-s.exitErrs:
+		s.exitErrs <- nil // Stop receives two results
 		stopErr := s.Stop()
 		if err == nil {
 			err = stopErr
@@ -259,7 +259,7 @@ func (s *Server) Wait(ctx context.Context) error {
 		return fmt.Errorf("the coordinator stopped unexpectedly: %w", err)
 	case <-s.Lost():
 		return errors.Join(s.LostError(), s.Stop())
-	case err := <-s.replaced:
+	case err := <-s.takeoverErr:
 		return errors.Join(err, s.Stop())
 	}
 }
@@ -276,17 +276,17 @@ func (s *Server) LostError() error {
 // Leave ends what the next coordinator of the home cannot take over from a process that was killed: the page, and messages on their way.
 func (s *Server) Leave() {
 	removeLine(addressFile(s.dir), s.Addr)
-	removeLine(runFile(s.dir), s.Addr)
+	removeLine(runAddressFile(s.dir), s.Addr)
 	if s.dashboard != nil {
 		s.dashboard.Close() // first, because pages that `swath ui` forwards still load the final state
-		removeLine(pageFile(s.dir), s.page)
+		removeLine(dashboardAddressFile(s.dir), s.dashboardURL)
 	}
 	select {
 	case <-s.Lost(): // the next coordinator has made its own
 	default:
-		_ = os.Remove(ownerFile(s.dir))
+		_ = os.Remove(ownerIdentityFile(s.dir))
 	}
-	s.noBackups()
+	s.stopBackups()
 	s.backups.Wait() // before the notifier closes, because backups send notifications
 	if s.notifier != nil {
 		s.notifier.Close()
@@ -307,7 +307,7 @@ func (s *Server) Stop() error {
 	}
 	var errs []error
 	for range 2 {
-		if err := <-s.ended; err != nil && !errors.Is(err, grpc.ErrServerStopped) {
+		if err := <-s.exitErrs; err != nil && !errors.Is(err, grpc.ErrServerStopped) {
 			errs = append(errs, err)
 		}
 	}
@@ -317,8 +317,8 @@ func (s *Server) Stop() error {
 // stopForRestart is Stop for a coordinator that may be started again. It leaves a note, so that commands wait for that instead of
 // taking over the home. The wait begins anew once the files are closed, because stopping may take a while.
 func (s *Server) stopForRestart() error {
-	note := func() { _ = writeLine(stoppedFile(s.dir), time.Now().Format(time.RFC3339Nano), "") } // without it, commands only do not wait
-	if readLine(runFile(s.dir)) != s.Addr {
+	note := func() { _ = writeLine(stopTimeFile(s.dir), time.Now().Format(time.RFC3339Nano), "") } // without it, commands only do not wait
+	if readLine(runAddressFile(s.dir)) != s.Addr {
 		note()
 		defer note()
 	}

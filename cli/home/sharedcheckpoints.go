@@ -7,20 +7,20 @@ import (
 	"swath/internal/sharedstore"
 )
 
-// sharedFile has the shared checkpoint directory that the home's coordinator was last given. Later commands without the setting can
+// sharedCheckpointsFile has the shared checkpoint directory that the home's coordinator was last given. Later commands without the setting can
 // then read and delete the checkpoints there.
-func sharedFile(dir string) string { return filepath.Join(dir, "shared-checkpoints") }
+func sharedCheckpointsFile(dir string) string { return filepath.Join(dir, "shared-checkpoints") }
 
 // sharedMount returns where the coordinator looks for checkpoints on shared storage, whether this machine has that directory, and
 // whether the home has had another one before.
 func (o Options) sharedMount(dir string) (mount string, exists, changed bool) {
-	before := readLine(sharedFile(dir))
+	before := readLine(sharedCheckpointsFile(dir))
 	mount = cmp.Or(o.SharedCheckpoints, before)
 	exists = mount != "" && sharedstore.Exists(mount)
 	if o.SharedCheckpoints == "" {
 		return mount, exists, false
 	}
-	_ = writeLine(sharedFile(dir), mount, "") // without it, those commands need the setting
+	_ = writeLine(sharedCheckpointsFile(dir), mount, "") // without it, those commands need the setting
 	if !exists {
 		o.Log.Info("this machine does not have the shared checkpoint directory, so workers read and delete its files for the coordinator", "dir", mount)
 	}

@@ -21,12 +21,12 @@ import (
 
 // The intervals between attempts to log in again. Firewalls commonly ban a client after six connections in 30 seconds.
 const (
-	firstRedial = 2 * time.Second
-	lastRedial  = 30 * time.Second
+	minRedialDelay = 2 * time.Second
+	maxRedialDelay = 30 * time.Second
 )
 
-// slowLogin is the time after which the user is told what a command is waiting for.
-const slowLogin = 10 * time.Second
+// slowLoginThreshold is the time after which the user is told what a command is waiting for.
+const slowLoginThreshold = 10 * time.Second
 
 // Link opens connections to a relay. Only the first may prompt the user. Later ones are opened with backoff, and not at all after a
 // rejected login, because repeating that gets users banned.
@@ -34,8 +34,8 @@ type Link struct {
 	remote  Remote
 	service Service
 
-	dialing   sync.Mutex // one login at a time; it guards the next three fields
-	unused    net.Conn   // the first connection
+	dialMu    sync.Mutex // one login at a time; it guards the next three fields
+	firstConn net.Conn   // the first connection
 	delay     time.Duration
 	notBefore time.Time
 
@@ -47,14 +47,14 @@ type Link struct {
 // OpenLink logs in to the machine of a remote home, and starts a relay to a service there. The login has no deadline of its own, because
 // ssh may prompt the user.
 func (r Route) OpenLink(ctx context.Context, m Remote, service Service) (*Link, error) {
-	slow := time.AfterFunc(slowLogin, func() { r.say("waiting for the SSH login to %s", m.Host) })
+	slow := time.AfterFunc(slowLoginThreshold, func() { r.printNote("waiting for the SSH login to %s", m.Host) })
 	defer slow.Stop()
 	l := &Link{remote: m, service: service}
 	conn, err := l.open(ctx, r.Unattended)
 	if err != nil {
 		return nil, err
 	}
-	l.unused = conn
+	l.firstConn = conn
 	if service == ServiceAPIOrFiles && !l.greeting.Offline {
 		l.service = ServiceAPI // the files of a coordinator that is restarting must stay free
 	}
@@ -100,10 +100,10 @@ func stoppedError(m Remote, dir string) error {
 
 // Dial returns a connection to the relay. If it is too early for another login, it returns the error of the last one.
 func (l *Link) Dial(ctx context.Context) (net.Conn, error) {
-	l.dialing.Lock()
-	defer l.dialing.Unlock()
-	if conn := l.unused; conn != nil {
-		l.unused = nil
+	l.dialMu.Lock()
+	defer l.dialMu.Unlock()
+	if conn := l.firstConn; conn != nil {
+		l.firstConn = nil
 		return conn, nil
 	}
 	early := time.Until(l.notBefore)
@@ -115,11 +115,11 @@ func (l *Link) Dial(ctx context.Context) (net.Conn, error) {
 		return nil, ctx.Err()
 	case <-time.After(early):
 	}
-	if early < -lastRedial { // this is a new outage
+	if early < -maxRedialDelay { // this is a new outage
 		l.delay = 0
 	}
 	conn, err := l.open(ctx, true)
-	l.delay = min(max(2*l.delay, firstRedial), lastRedial)
+	l.delay = min(max(2*l.delay, minRedialDelay), maxRedialDelay)
 	l.notBefore = time.Now().Add(l.delay)
 	return conn, err
 }
@@ -140,10 +140,10 @@ func (l *Link) Greeting() Greeting {
 
 // Close ends the first connection, unless Dial has handed it out.
 func (l *Link) Close() {
-	l.dialing.Lock()
-	defer l.dialing.Unlock()
-	if l.unused != nil {
-		_ = l.unused.Close() // nothing was sent
+	l.dialMu.Lock()
+	defer l.dialMu.Unlock()
+	if l.firstConn != nil {
+		_ = l.firstConn.Close() // nothing was sent
 	}
 }
 
@@ -201,13 +201,13 @@ func (r Route) connectSSH(ctx context.Context, to Purpose, sweep []string) (*Cli
 	if err != nil {
 		return nil, err
 	}
-	if inHome && c.find(ctx, r.Subject) == "" {
+	if inHome && c.findSweepID(ctx, r.Subject) == "" {
 		_, err := c.Workers(ctx) // find does not tell a missing sweep from a lost connection
 		c.Close()
 		if err != nil {
 			return nil, err
 		}
-		r.say("using %s in the home %s on this machine, because it is not at %s", r.Subject, r.Home, c.Addr)
+		r.printNote("using %s in the home %s on this machine, because it is not at %s", r.Subject, r.Home, c.Addr)
 		return r.Only(false).connect(ctx, to, sweep)
 	}
 	if c.Offline && !reads {
@@ -216,9 +216,9 @@ func (r Route) connectSSH(ctx context.Context, to Purpose, sweep []string) (*Cli
 	}
 	switch mayMeanHome := r.Subject == "" && r.Coordinator == "" && Exists(r.Home); {
 	case inHome:
-		r.say("using %s at %s. For the one on this machine, add --home %s", r.Subject, c.Addr, command.Quoted(r.Home))
+		r.printNote("using %s at %s. For the one on this machine, add --home %s", r.Subject, c.Addr, command.Quoted(r.Home))
 	case mayMeanHome && to != ToReadHome: // those callers name the place themselves
-		r.say("using %s. For the sweeps on this machine, add --home %s", c.Addr, command.Quoted(r.Home))
+		r.printNote("using %s. For the sweeps on this machine, add --home %s", c.Addr, command.Quoted(r.Home))
 	}
 	return c, nil
 }
@@ -232,7 +232,7 @@ func (r Route) homeHasSubject(ctx context.Context) bool {
 		return false
 	}
 	defer own.Close()
-	return own.find(ctx, r.Subject) != ""
+	return own.findSweepID(ctx, r.Subject) != ""
 }
 
 // OverSSH reports whether the client reaches its coordinator through ssh.

@@ -66,13 +66,13 @@ func WithdrawStop(dir string, h fileio.Holder) error { return overwriteStopFile(
 // StopElsewhere asks the coordinator that holds the home's lease to stop, and waits until it has released the lease. After an error, the
 // request still stands.
 func StopElsewhere(ctx context.Context, dir string, h fileio.Holder) error {
-	const patience = 45 * time.Second
+	const timeout = 45 * time.Second
 	if err := overwriteStopFile(dir, stoppingText(h)); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf(
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf(
 		"%w: the coordinator on the machine %s does not answer its stop file within %s\nhint: end process %d there, and repeat this command",
-		sweeps.ErrUnavailable, h.Machine, patience, h.PID))
+		sweeps.ErrUnavailable, h.Machine, timeout, h.PID))
 	defer cancel()
 	for fileio.LastHolder(dir).Process == h.Process {
 		select {

@@ -23,15 +23,15 @@ import (
 // stores are the stores of a home.
 type stores = boltstore.Stores
 
-// opening says how to open a home's stores.
-type opening struct {
-	readOnly bool
-	wait     time.Duration // how long to wait until another process closes them; 0 for the store's default
-	log      *slog.Logger  // logs the space that is given back to the disk; with nil, none is given back
+// openOptions says how to open a home's stores.
+type openOptions struct {
+	readOnly    bool
+	lockTimeout time.Duration // how long to wait until another process closes them; 0 for the store's default
+	log         *slog.Logger  // logs the space that is given back to the disk; with nil, none is given back
 }
 
-func open(dir string, o opening) (*stores, error) {
-	opts := boltstore.Options{ReadOnly: o.readOnly, LockTimeout: o.wait}
+func openStores(dir string, o openOptions) (*stores, error) {
+	opts := boltstore.Options{ReadOnly: o.readOnly, LockTimeout: o.lockTimeout}
 	if o.log != nil {
 		opts.Waits = func(h fileio.Holder) {
 			o.log.Warn("the previous swath process did not shut down cleanly; waiting for its lock to expire", "machine", h.Machine, "for", fileio.LeaseTimeout())
@@ -57,43 +57,45 @@ func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordina
 	cfg.SurveyOutput, cfg.QuoteOutput = exec.SurveyOutput, exec.QuoteOutput
 	cfg.References, cfg.WriteError = s.References, s.WriteError
 	cfg.Backup = func(w io.Writer) error { return backup.Write(w, s.Snapshot) }
-	cfg.Saved = func(from, sweep string) (files.Saved, error) { return findSaved(s, cmp.Or(from, backups), sweep) }
+	cfg.Saved = func(from, sweep string) (files.Saved, error) {
+		return findSweepInBackup(s, cmp.Or(from, backups), sweep)
+	}
 	return coordinator.New(s.State, s.Metrics, s.Logs, cfg)
 }
 
-// findSaved finds a removed sweep in a backup. In a directory, it takes the latest backup that has the sweep.
-func findSaved(s *stores, from, sweep string) (files.Saved, error) {
+// findSweepInBackup finds a removed sweep in a backup. In a directory, it takes the latest backup that has the sweep.
+func findSweepInBackup(s *stores, from, sweep string) (files.Saved, error) {
 	if from == "" {
 		return nil, fmt.Errorf("%w: this coordinator has no scheduled backups\nhint: specify the backup that contains the sweep", sweeps.ErrInvalid)
 	}
 	list, err := backup.Latest(from)
 	if err != nil {
-		return nil, onThisMachine(err)
+		return nil, withMachineAndUser(err)
 	}
-	var there error // the sweep was not removed
+	var existsErr error // the sweep was not removed
 	for _, path := range list {
 		archive, err := backup.Open(path)
 		if err != nil {
-			return nil, onThisMachine(err)
+			return nil, withMachineAndUser(err)
 		}
 		found, err := s.Saved(archive, sweep)
 		switch {
 		case err == nil:
 			return found, nil
 		case errors.Is(err, sweeps.ErrExists):
-			there = cmp.Or(there, err)
+			existsErr = cmp.Or(existsErr, err)
 		case !errors.Is(err, sweeps.ErrNotFound):
 			return nil, fmt.Errorf("restore sweep %q from the backup %s: %w", sweep, path, err)
 		}
 	}
-	if there != nil {
-		return nil, there
+	if existsErr != nil {
+		return nil, existsErr
 	}
 	return nil, fmt.Errorf("%w: the backup %s has no sweep %q", sweeps.ErrNotFound, from, sweep)
 }
 
-// onThisMachine adds to an error who cannot read a backup, because its path may come from a user on another machine.
-func onThisMachine(err error) error {
+// withMachineAndUser adds to an error who cannot read a backup, because its path may come from a user on another machine.
+func withMachineAndUser(err error) error {
 	return fmt.Errorf("%w (on the machine %s, as the user %s)", err, fileio.Machine(), UserName())
 }
 
@@ -123,15 +125,15 @@ func SharedInBackup(path string) int {
 // Compact rewrites the home's files without their free space.
 func Compact(dir string) ([]boltstore.Compaction, error) { return boltstore.Compact(dir) }
 
-// atOnce is a lock timeout that does not wait.
-const atOnce = time.Millisecond
+// noLockWait is a lock timeout that does not wait.
+const noLockWait = time.Millisecond
 
 // InUse reports whether another process holds the home's files: a coordinator, most likely.
 func InUse(dir string) bool {
 	if !Exists(dir) {
 		return false
 	}
-	stores, err := open(dir, opening{readOnly: true, wait: atOnce})
+	stores, err := openStores(dir, openOptions{readOnly: true, lockTimeout: noLockWait})
 	if err == nil {
 		_ = stores.Close() // it was only read
 	}

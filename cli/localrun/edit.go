@@ -30,8 +30,8 @@ func (a *Runner) PrintEdit(to io.Writer, differences []spec.Difference, effects 
 	}
 }
 
-// renew applies the user's version of the file to a resumed sweep.
-func (a *Runner) renew(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target) error {
+// applyFileChanges applies the user's version of the file to a resumed sweep.
+func (a *Runner) applyFileChanges(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target) error {
 	if len(t.change.Keys) == 0 {
 		return nil
 	}

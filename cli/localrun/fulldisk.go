@@ -15,11 +15,11 @@ import (
 // ending. It is not printed, because the user has already been told.
 var ErrGaveUp = errors.New("the run cannot continue on this machine")
 
-// watchMachine watches the disk during a run of a coordinator in this process. It tells the user when the disk stops the
+// watchDiskAndAllocation watches the disk during a run of a coordinator in this process. It tells the user when the disk stops the
 // run, and when there is space again. If nothing progresses for DiskWait, it cancels the context that it returned. It also does that if the
 // machine is taken away too soon for another trial. done ends the watch, and returns ErrGaveUp in these cases. The run also ends, with
 // another error, if another machine took the home.
-func (a *Runner) watchMachine(ctx context.Context, s *home.Server, sweep Target, agent *worker.Agent) (watched context.Context, done func() error) {
+func (a *Runner) watchDiskAndAllocation(ctx context.Context, s *home.Server, sweep Target, agent *worker.Agent) (watched context.Context, done func() error) {
 	watched, cancel := context.WithCancelCause(ctx)
 	ended := make(chan struct{})
 	go func() {
@@ -44,14 +44,14 @@ func (a *Runner) watchMachine(ctx context.Context, s *home.Server, sweep Target,
 					return
 				}
 			}
-			what, stuck := s.Coordinator.HealthProblem()
+			problem, stuck := s.Coordinator.HealthProblem()
 			switch {
-			case what != "" && reported == "":
-				a.Warn("waiting for free disk space: %s", console.OneLine(errors.New(what)))
-			case what == "" && reported != "":
+			case problem != "" && reported == "":
+				a.Warn("waiting for free disk space: %s", console.OneLine(errors.New(problem)))
+			case problem == "" && reported != "":
 				a.Note("disk space is available again; resuming")
 			}
-			reported = what
+			reported = problem
 			if !stuck {
 				stuckSince = time.Time{}
 				continue
@@ -61,7 +61,7 @@ func (a *Runner) watchMachine(ctx context.Context, s *home.Server, sweep Target,
 			}
 			if a.Config.DiskWait > 0 && time.Since(stuckSince) >= a.Config.DiskWait {
 				a.Warn("giving up after %s: %s\nhint: the results so far are saved; free some space, and repeat the command to resume %s",
-					a.Config.DiskWait, console.OneLine(errors.New(what)), sweep.Name)
+					a.Config.DiskWait, console.OneLine(errors.New(problem)), sweep.Name)
 				cancel(ErrGaveUp)
 				return
 			}

@@ -30,13 +30,13 @@ type Job struct {
 	Choose func(context.Context, *home.Client) (Target, error)
 	// Begin submits the sweep, or makes trials of it run again. gpus is a note on the GPUs that trials use.
 	// Begin reports whether there are trials to wait for.
-	Begin       func(ctx context.Context, cl *home.Client, t Target, gpus string) (bool, error)
-	AsJSON      bool
-	Strict      bool            // see progress.Options
-	WholeFile   bool            // the job runs the trials of the file, and not only some that the user chose
-	target      *Target         // set once the job has begun
-	page        string          // the address of the sweep's dashboard page, for JSON events
-	workerReady <-chan struct{} // see progress.Options
+	Begin        func(ctx context.Context, cl *home.Client, t Target, gpus string) (bool, error)
+	AsJSON       bool
+	Strict       bool            // see progress.Options
+	WholeFile    bool            // the job runs the trials of the file, and not only some that the user chose
+	target       *Target         // set once the job has begun
+	dashboardURL string          // the address of the sweep's dashboard page, for JSON events
+	workerReady  <-chan struct{} // see progress.Options
 }
 
 // AddFlags adds the flags of commands that may run trials on this machine.
@@ -54,17 +54,17 @@ func (a *Runner) AddFlags(f *pflag.FlagSet) {
 func (a *Runner) RunJob(ctx context.Context, j *Job) error {
 	defer console.SurviveBrokenPipe()()
 	for began := time.Now(); ; {
-		cl, err := a.running(ctx, j)
+		cl, err := a.connectToRunningCoordinator(ctx, j)
 		if err != nil {
 			return err
 		}
 		if cl == nil {
-			if err = a.serveJob(ctx, j); !errors.Is(err, errTaken) {
+			if err = a.runInProcess(ctx, j); !errors.Is(err, errHomeTaken) {
 				return err
 			}
 			continue
 		}
-		err = a.joinJob(ctx, cl, j)
+		err = a.runOnExistingCoordinator(ctx, cl, j)
 		cl.Close()
 		lostCoordinator := errors.Is(err, sweeps.ErrUnavailable) || errors.Is(err, progress.ErrStopped)
 		if ctx.Err() != nil || !lostCoordinator {
@@ -76,18 +76,18 @@ func (a *Runner) RunJob(ctx context.Context, j *Job) error {
 			}
 			continue
 		}
-		if home.Launcher(a.Config.Home) == "" { // otherwise, serveJob refuses
+		if home.Launcher(a.Config.Home) == "" { // otherwise, runInProcess refuses
 			a.Note("the swath process that ran %s has ended; continuing in this one", j.target.Name)
 		}
 	}
 }
 
-// errTaken means that another process locked the home first.
-var errTaken = errors.New("another swath process took the home")
+// errHomeTaken means that another process locked the home first.
+var errHomeTaken = errors.New("another swath process took the home")
 
-// running returns a client of the coordinator that runs on the home; nil if none runs. If the job has begun on a
+// connectToRunningCoordinator returns a client of the coordinator that runs on the home; nil if none runs. If the job has begun on a
 // coordinator that is ending, running waits until it has ended.
-func (a *Runner) running(ctx context.Context, j *Job) (*home.Client, error) {
+func (a *Runner) connectToRunningCoordinator(ctx context.Context, j *Job) (*home.Client, error) {
 	for until := time.Now().Add(time.Minute); ; {
 		cl, err := a.Config.OnHome(ctx, home.ToRun)
 		if j.target == nil || !errors.Is(err, sweeps.ErrUnavailable) || time.Now().After(until) {
@@ -96,20 +96,20 @@ func (a *Runner) running(ctx context.Context, j *Job) (*home.Client, error) {
 	}
 }
 
-// joinJob gives the job to a coordinator that runs on the home already.
-func (a *Runner) joinJob(ctx context.Context, cl *home.Client, j *Job) error {
+// runOnExistingCoordinator gives the job to a coordinator that runs on the home already.
+func (a *Runner) runOnExistingCoordinator(ctx context.Context, cl *home.Client, j *Job) error {
 	if j.target == nil {
 		t, err := j.Choose(ctx, cl)
 		if err != nil {
 			return err
 		}
 		if waits := (t.Resumed || home.Launcher(a.Config.Home) != "") && a.Config.Lasts(cl); !waits { // such a sweep comes before its first worker
-			if err := a.hasWorker(ctx, cl); err != nil {
+			if err := a.awaitWorker(ctx, cl); err != nil {
 				return err
 			}
 		}
-		a.notePlace(cl, j.File, t.Name)
-		if err := a.renew(ctx, cl, j.File, t); err != nil {
+		a.reportWhereSweepRuns(cl, j.File, t.Name)
+		if err := a.applyFileChanges(ctx, cl, j.File, t); err != nil {
 			return err
 		}
 		if err := worker.SaveEnviron(a.Config.Home, t.ID); err != nil {
@@ -129,7 +129,7 @@ func (a *Runner) joinJob(ctx context.Context, cl *home.Client, j *Job) error {
 			endStandBy = func() { _ = f.Close() } // nothing was written
 		}
 	}
-	err := a.finish(ctx, cl, j)
+	err := a.followToEnd(ctx, cl, j)
 	endStandBy() // Windows cannot remove an open file
 	if err == nil || errors.Is(err, app.ErrTrialsFailed) {
 		worker.ForgetEnviron(a.Config.Home, j.target.ID)
@@ -137,9 +137,9 @@ func (a *Runner) joinJob(ctx context.Context, cl *home.Client, j *Job) error {
 	return err
 }
 
-// hasWorker waits a few seconds until the coordinator has a worker: it may have just started. Without a worker the job
+// awaitWorker waits a few seconds until the coordinator has a worker: it may have just started. Without a worker the job
 // would never run.
-func (a *Runner) hasWorker(ctx context.Context, cl *home.Client) error {
+func (a *Runner) awaitWorker(ctx context.Context, cl *home.Client) error {
 	for until := time.Now().Add(5 * time.Second); ; {
 		workers, err := cl.Workers(ctx)
 		if err != nil || slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return w.Connected }) {
@@ -169,9 +169,9 @@ func (a *Runner) machineFor(ctx context.Context, j *Job) (server.Machine, error)
 	return m, m.CheckFits(j.File, a.Config.Slots)
 }
 
-// serveJob works on the job with a coordinator and a worker in this process. It also waits for the other sweeps that
+// runInProcess works on the job with a coordinator and a worker in this process. It also waits for the other sweeps that
 // are submitted to this coordinator meanwhile. If only the sweep of another run is left, that run takes over.
-func (a *Runner) serveJob(ctx context.Context, j *Job) error {
+func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 	if onComputeNode := os.Getenv("SLURMD_NODENAME") != ""; home.Launcher(a.Config.Home) != "" && !onComputeNode {
 		return fmt.Errorf("%w: this swath home runs its trials in Slurm jobs, but its coordinator is not running\n"+
 			"hint: start it with `swath up`; to train on this machine instead, pass another --home", sweeps.ErrUnavailable)
@@ -185,7 +185,7 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 	}
 	target, begun := j.target, j.target != nil
 	if !begun {
-		t, err := a.chooseAlone(ctx, j)
+		t, err := a.chooseTargetOffline(ctx, j)
 		if err != nil {
 			return err
 		}
@@ -194,9 +194,9 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 	began := time.Now()
 	a.Config.Lease = server.DefaultLease
 	log := a.Logger(a.Stderr, slog.LevelWarn)
-	s, page, err := a.serve(log, func(sw *sweeps.Sweep) bool { return sw.ID != target.ID && sw.Created.Before(began) })
+	s, page, err := a.startCoordinator(log, func(sw *sweeps.Sweep) bool { return sw.ID != target.ID && sw.Created.Before(began) })
 	if errors.Is(err, sweeps.ErrConflict) {
-		return errTaken
+		return errHomeTaken
 	}
 	if err != nil {
 		return err
@@ -208,7 +208,7 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 	}
 	defer cl.Close()
 	if !begun { // before the worker brings trials back, which would keep the resources from changing
-		err = a.renew(ctx, cl, j.File, *target)
+		err = a.applyFileChanges(ctx, cl, j.File, *target)
 	}
 	if err != nil {
 		return errors.Join(err, s.Stop())
@@ -224,8 +224,8 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 		stopCollecting()
 		return errors.Join(stopWorker(), s.Stop())
 	}
-	ctx, done := a.watchMachine(ctx, s, *target, agent)
-	err = a.noteOthers(ctx, cl, target.ID, ready)
+	ctx, done := a.watchDiskAndAllocation(ctx, s, *target, agent)
+	err = a.reportTrialsOfOtherSweeps(ctx, cl, target.ID, ready)
 	runs := true
 	switch {
 	case err != nil:
@@ -240,35 +240,35 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 	j.target = target
 	if err == nil && runs {
 		if path := "/sweep/" + url.PathEscape(target.Name); j.AsJSON {
-			j.page = page.Address(path)
+			j.dashboardURL = page.Address(path)
 		} else {
 			page.PrintAddress(path)
 		}
-		err = a.finish(ctx, cl, j)
+		err = a.followToEnd(ctx, cl, j)
 	}
 	if err == nil || errors.Is(err, app.ErrTrialsFailed) {
-		rest := a.waitForOthers(ctx, cl, s, target.ID, agent)
+		rest := a.waitForOtherSweeps(ctx, cl, s, target.ID, agent)
 		if errors.Is(rest, errHandedOver) {
 			s.Leave()
 			return err // the end of the process frees the home, and leaves the trials running
 		}
 		err = errors.Join(err, rest)
 	}
-	a.noteUnfinished(cl, s, target.ID)
+	a.reportUnfinishedSweeps(cl, s, target.ID)
 	if full := done(); full != nil {
 		err = full
 	}
 	return errors.Join(err, end())
 }
 
-// chooseAlone finds the job's sweep in the home's files.
-func (a *Runner) chooseAlone(ctx context.Context, j *Job) (Target, error) {
+// chooseTargetOffline finds the job's sweep in the home's files.
+func (a *Runner) chooseTargetOffline(ctx context.Context, j *Job) (Target, error) {
 	if !home.Exists(a.Config.Home) {
 		return j.Choose(ctx, nil)
 	}
 	cl, err := home.Read(a.Config.Home)
 	if errors.Is(err, sweeps.ErrConflict) {
-		return Target{}, errTaken
+		return Target{}, errHomeTaken
 	}
 	if err != nil {
 		return Target{}, err
@@ -277,15 +277,15 @@ func (a *Runner) chooseAlone(ctx context.Context, j *Job) (Target, error) {
 	return j.Choose(ctx, cl)
 }
 
-// finish follows the job's sweep to its end.
-func (a *Runner) finish(ctx context.Context, cl *home.Client, j *Job) error {
+// followToEnd follows the job's sweep to its end.
+func (a *Runner) followToEnd(ctx context.Context, cl *home.Client, j *Job) error {
 	name, lasts := j.target.Name, a.Config.Lasts(cl)
 	err := a.progress.Follow(ctx, cl, string(j.target.ID), j.File, progress.Options{
-		AsJSON: j.AsJSON, Strict: j.Strict, Page: j.page, LeavePaused: true, WorkerReady: j.workerReady, Waits: cl.OverSSH(),
+		AsJSON: j.AsJSON, Strict: j.Strict, Page: j.dashboardURL, LeavePaused: true, WorkerReady: j.workerReady, Waits: cl.OverSSH(),
 	})
 	switch {
 	case (err == nil || errors.Is(err, app.ErrTrialsFailed)) && !j.AsJSON:
-		return errors.Join(err, a.chooseReading(ctx, cl, j.target.ID, j.File))
+		return errors.Join(err, a.promptForObjective(ctx, cl, j.target.ID, j.File))
 	case errors.Is(context.Cause(ctx), ErrGaveUp), errors.Is(context.Cause(ctx), sweeps.ErrConflict): // the user is told why
 	case lasts && (errors.Is(err, app.ErrInterrupted) || console.IsBrokenPipe(err)):
 		a.Note("\ndetached; %s keeps running on the coordinator\nhint: follow it with `swath watch %s`, or end it with `swath cancel %[2]s`", name, sweeps.Quoted(name))
@@ -297,8 +297,8 @@ func (a *Runner) finish(ctx context.Context, cl *home.Client, j *Job) error {
 	return err
 }
 
-// others returns the sweeps, besides the job's, that the coordinator in this process works on.
-func others(ctx context.Context, cl *home.Client, s *home.Server, id sweeps.SweepID) (list []*sweeps.SweepStatus, err error) {
+// otherActiveSweeps returns the sweeps, besides the job's, that the coordinator in this process works on.
+func otherActiveSweeps(ctx context.Context, cl *home.Client, s *home.Server, id sweeps.SweepID) (list []*sweeps.SweepStatus, err error) {
 	all, err := cl.Sweeps(ctx)
 	for _, sw := range all {
 		if sw.ID != id && !sw.State.Terminal() && !s.Coordinator.Dormant(sw.Sweep) {
@@ -311,11 +311,11 @@ func others(ctx context.Context, cl *home.Client, s *home.Server, id sweeps.Swee
 // errHandedOver means that another process continues the remaining sweep.
 var errHandedOver = errors.New("another swath process took over")
 
-// waitForOthers waits until the sweeps that were submitted to this process are done, or paused.
-func (a *Runner) waitForOthers(ctx context.Context, cl *home.Client, s *home.Server, id sweeps.SweepID, agent *worker.Agent) error {
-	said := map[sweeps.SweepID]bool{}
+// waitForOtherSweeps waits until the sweeps that were submitted to this process are done, or paused.
+func (a *Runner) waitForOtherSweeps(ctx context.Context, cl *home.Client, s *home.Server, id sweeps.SweepID, agent *worker.Agent) error {
+	announced := map[sweeps.SweepID]bool{}
 	for {
-		list, err := others(ctx, cl, s, id)
+		list, err := otherActiveSweeps(ctx, cl, s, id)
 		if ctx.Err() != nil {
 			return app.ErrInterrupted
 		}
@@ -330,8 +330,8 @@ func (a *Runner) waitForOthers(ctx context.Context, cl *home.Client, s *home.Ser
 			return err
 		}
 		for _, sw := range list {
-			if !said[sw.ID] {
-				said[sw.ID] = true
+			if !announced[sw.ID] {
+				announced[sw.ID] = true
 				a.Note("waiting for %s, which also runs in this process (%s trials ended); see `swath status %s`", sw.Name, console.EndedOfTotal(sw), sw.Name)
 			}
 		}
@@ -342,11 +342,11 @@ func (a *Runner) waitForOthers(ctx context.Context, cl *home.Client, s *home.Ser
 	}
 }
 
-// noteUnfinished lists the unfinished sweeps, besides the job's, that this process worked on.
-func (a *Runner) noteUnfinished(cl *home.Client, s *home.Server, id sweeps.SweepID) {
+// reportUnfinishedSweeps lists the unfinished sweeps, besides the job's, that this process worked on.
+func (a *Runner) reportUnfinishedSweeps(cl *home.Client, s *home.Server, id sweeps.SweepID) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	list, err := others(ctx, cl, s, id)
+	list, err := otherActiveSweeps(ctx, cl, s, id)
 	if err != nil {
 		a.Warn("cannot list the other sweeps of this process: %s\nhint: see `swath ls`", console.OneLine(err))
 	}
@@ -357,7 +357,7 @@ func (a *Runner) noteUnfinished(cl *home.Client, s *home.Server, id sweeps.Sweep
 
 // OnSweep applies ask to a sweep through its coordinator. If no coordinator runs on the home, this process applies it,
 // and works on the sweep until it has ended.
-func (a *Runner) OnSweep(ctx context.Context, sweep string, asJSON bool, ask func(context.Context, *home.Client) (*sweeps.SweepStatus, error)) error {
+func (a *Runner) OnSweep(ctx context.Context, sweep string, asJSON bool, request func(context.Context, *home.Client) (*sweeps.SweepStatus, error)) error {
 	cl, err := a.Config.Connect(ctx, home.ToWork, sweep)
 	if err != nil {
 		return err
@@ -373,7 +373,7 @@ func (a *Runner) OnSweep(ctx context.Context, sweep string, asJSON bool, ask fun
 		if err := a.Share(ctx, cl, sweep); err != nil {
 			return err
 		}
-		_, err := ask(ctx, cl)
+		_, err := request(ctx, cl)
 		return err
 	}
 	f, err := sweepfile.ParseRecorded(st)
@@ -387,15 +387,15 @@ func (a *Runner) OnSweep(ctx context.Context, sweep string, asJSON bool, ask fun
 			return Target{ID: st.ID, Name: st.Name, Resumed: true}, nil
 		},
 		Begin: func(ctx context.Context, cl *home.Client, _ Target, _ string) (bool, error) {
-			st, err := ask(ctx, cl)
+			st, err := request(ctx, cl)
 			return err == nil && st.State != sweeps.SweepPaused && !st.State.Terminal(), err
 		},
 	})
 }
 
-// noteOthers lists the running trials of other sweeps, whose run was killed. The coordinator knows them once the worker
+// reportTrialsOfOtherSweeps lists the running trials of other sweeps, whose run was killed. The coordinator knows them once the worker
 // has connected.
-func (a *Runner) noteOthers(ctx context.Context, cl *home.Client, id sweeps.SweepID, ready <-chan struct{}) error {
+func (a *Runner) reportTrialsOfOtherSweeps(ctx context.Context, cl *home.Client, id sweeps.SweepID, ready <-chan struct{}) error {
 	running := func() (list []*sweeps.SweepStatus, err error) {
 		all, err := cl.Sweeps(ctx)
 		for _, sw := range all {

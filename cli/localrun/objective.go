@@ -18,11 +18,11 @@ import (
 	"swath/sweeps/spec"
 )
 
-// chooseReading lets the user press the number of the reading that is the objective, if there is a terminal. The recorded output is then read
+// promptForObjective lets the user press the number of the reading that is the objective, if there is a terminal. The recorded output is then read
 // again, and the sweep file gets the entry.
-func (a *Runner) chooseReading(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.File) error {
+func (a *Runner) promptForObjective(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.File) error {
 	st, err := cl.Sweep(ctx, string(id))
-	if _, seen := console.TerminalWidth(a.Stderr); err != nil || !st.MayBe.WithholdWinner() || st.MayBe[0].Name != "" || f.Spec.IsDerived(f.Spec.Objective.Name) || !seen || !a.CanAsk() {
+	if _, isTerminal := console.TerminalWidth(a.Stderr); err != nil || !st.MayBe.WithholdWinner() || st.MayBe[0].Name != "" || f.Spec.IsDerived(f.Spec.Objective.Name) || !isTerminal || !a.CanAsk() {
 		return err
 	}
 	a.Note("Press 1 to %d to choose now, or any other key to decide later", len(st.MayBe))
@@ -46,21 +46,21 @@ func (a *Runner) chooseReading(ctx context.Context, cl *home.Client, id sweeps.S
 	if choice < 0 || choice >= len(st.MayBe) {
 		return nil
 	}
-	return a.record(ctx, cl, st, st.MayBe[choice], f)
+	return a.applyObjectiveChoice(ctx, cl, st, st.MayBe[choice], f)
 }
 
-// record makes a reading the objective of a sweep, and writes it into the sweep file. A file that was changed, or that has metrics, stays.
-func (a *Runner) record(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, choice sweeps.Reading, f *sweepfile.File) error {
+// applyObjectiveChoice makes a reading the objective of a sweep, and writes it into the sweep file. A file that was changed, or that has metrics, stays.
+func (a *Runner) applyObjectiveChoice(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, choice sweeps.Reading, f *sweepfile.File) error {
 	objective := f.Spec.Objective.Name
 	if _, err := cl.Reread(ctx, string(st.ID), []sweeps.MetricRule{choice.Rule(objective)}, true); err != nil {
 		return err
 	}
 	entry := choice.Entry(objective)
 	written, unchanged := f.AsWritten()
-	more := fmt.Appendf(bytes.TrimRight(written, "\n"), "\n%s\n", entry)
+	edited := fmt.Appendf(bytes.TrimRight(written, "\n"), "\n%s\n", entry)
 	var err error
-	if _, unread := spec.Parse(more, f.Path); unread == nil && len(f.Spec.Metrics) == 0 && unchanged {
-		err = fileio.Replace(f.Path, more)
+	if _, parseErr := spec.Parse(edited, f.Path); parseErr == nil && len(f.Spec.Metrics) == 0 && unchanged {
+		err = fileio.Replace(f.Path, edited)
 		a.Note("added to %s: %s", f.DisplayName(), entry)
 	} else {
 		a.Note("hint: add to the sweep file: %s", entry)

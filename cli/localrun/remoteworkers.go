@@ -26,8 +26,8 @@ func (a *Runner) AddListenFlag(f *pflag.FlagSet) {
 	f.StringVar(&a.listen, "listen", "", "let workers on other machines join this run at `HOST:PORT`, such as 0.0.0.0:7420")
 }
 
-// serve starts the coordinator of a run. With --listen, it says how workers join.
-func (a *Runner) serve(log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*home.Server, *server.Dashboard, error) {
+// startCoordinator starts the coordinator of a run. With --listen, it says how workers join.
+func (a *Runner) startCoordinator(log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*home.Server, *server.Dashboard, error) {
 	listen := cmp.Or(a.listen, "127.0.0.1:0")
 	exposed, err := server.IsExposed(listen)
 	if err != nil {
@@ -99,8 +99,8 @@ func (a *Runner) Share(ctx context.Context, cl *home.Client, sweep string) error
 	return nil
 }
 
-// refresh sends what a repeated run must send. Trials in the user's directory see its edits, so other machines must get them too.
-func (a *Runner) refresh(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target, st *sweeps.SweepStatus) error {
+// resendChangedFiles sends what a repeated run must send. Trials in the user's directory see its edits, so other machines must get them too.
+func (a *Runner) resendChangedFiles(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target, st *sweeps.SweepStatus) error {
 	// The version of the code does not cover the files that setup reads, which the user may have corrected.
 	mayHaveFailed := st.Failed > 0 || len(f.Spec.Setup) > 0
 	repairs := (st.Finished == 0 && mayHaveFailed) || t.change.Has("setup")
@@ -110,8 +110,8 @@ func (a *Runner) refresh(ctx context.Context, cl *home.Client, f *sweepfile.File
 	return a.files.RenewCode(ctx, cl, st)
 }
 
-// notePlace says which other process runs a sweep, and which flags therefore have no effect.
-func (a *Runner) notePlace(cl *home.Client, f *sweepfile.File, name string) {
+// reportWhereSweepRuns says which other process runs a sweep, and which flags therefore have no effect.
+func (a *Runner) reportWhereSweepRuns(cl *home.Client, f *sweepfile.File, name string) {
 	switch {
 	case cl.OverSSH():
 		a.Note("%s runs on %s; --home %s selects this machine instead", name, cl.Addr, sweeps.Quoted(a.Config.Home))
@@ -145,7 +145,7 @@ func (a *Runner) addWorkerFlags(f *pflag.FlagSet) {
 func (a *Runner) warnOfWorkerFlags(f *sweepfile.File) {
 	for _, flag := range a.workerFlags {
 		switch {
-		case !flag.Changed || flag.Name == "gpus": // notePlace has a better hint
+		case !flag.Changed || flag.Name == "gpus": // reportWhereSweepRuns has a better hint
 		case flag.Name != "slots":
 			a.Warn("--%s has no effect, because the coordinator's workers have their own settings\n"+
 				"hint: pass it when you start the workers, or use a separate --home", flag.Name)

@@ -17,8 +17,8 @@ type Runner struct {
 	progress *progress.Follower
 	listen   string // the address of --listen; empty for none
 
-	workerFlags []*pflag.Flag // of all commands; only those of the running one can be changed
-	endedHere   Target        // the sweep of the file that has ended in this home, if the run goes to an SSH login
+	workerFlags     []*pflag.Flag // of all commands; only those of the running one can be changed
+	endedLocalSweep Target        // the sweep of the file that has ended in this home, if the run goes to an SSH login
 }
 
 // NewRunner returns the Runner of an invocation.

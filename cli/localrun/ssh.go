@@ -27,11 +27,11 @@ func (a *Runner) KeepLocal(ctx context.Context, req Request, f *sweepfile.File) 
 	if err != nil && !errors.Is(err, sweeps.ErrExists) {
 		return err
 	}
-	a.endedHere = why.complete
+	a.endedLocalSweep = why.completeSweep
 	if t.Resumed && t.ended {
-		a.endedHere = t
+		a.endedLocalSweep = t
 	}
-	if unfinished := t.Resumed && !t.ended; !unfinished || a.isAtLogin(ctx, t.ID) {
+	if unfinished := t.Resumed && !t.ended; !unfinished || a.loginHasSweep(ctx, t.ID) {
 		return nil
 	}
 	a.Note("%s began on this machine and has not ended, so it continues here\nhint: to start a new sweep on %s instead, add --name", t.Name, login)
@@ -39,8 +39,8 @@ func (a *Runner) KeepLocal(ctx context.Context, req Request, f *sweepfile.File) 
 	return nil
 }
 
-// isAtLogin reports whether the login's coordinator is known to have a sweep, which was then restored there from a backup.
-func (a *Runner) isAtLogin(ctx context.Context, id sweeps.SweepID) bool {
+// loginHasSweep reports whether the login's coordinator is known to have a sweep, which was then restored there from a backup.
+func (a *Runner) loginHasSweep(ctx context.Context, id sweeps.SweepID) bool {
 	cl, err := a.Config.AtLogin(ctx, home.ShortWait)
 	if cl == nil || err != nil {
 		return false
@@ -50,16 +50,16 @@ func (a *Runner) isAtLogin(ctx context.Context, id sweeps.SweepID) bool {
 	return err == nil
 }
 
-// noteEndedHere says that a new sweep at the login repeats a local one, which commands no longer show by default.
-func (a *Runner) noteEndedHere(ctx context.Context, cl *home.Client, t Target) {
-	if a.endedHere.ID == "" || t.Resumed {
+// reportEndedLocalSweep says that a new sweep at the login repeats a local one, which commands no longer show by default.
+func (a *Runner) reportEndedLocalSweep(ctx context.Context, cl *home.Client, t Target) {
+	if a.endedLocalSweep.ID == "" || t.Resumed {
 		return
 	}
-	if _, err := cl.Sweep(ctx, string(a.endedHere.ID)); err == nil { // it was restored there from a backup
+	if _, err := cl.Sweep(ctx, string(a.endedLocalSweep.ID)); err == nil { // it was restored there from a backup
 		return
 	}
 	a.Note("note: %s already ran on this machine, and the new sweep on %s does not use its results (see `swath results %[1]s --home %[3]s`)",
-		a.endedHere.Name, cl.Addr, sweeps.Quoted(a.Config.Home))
+		a.endedLocalSweep.Name, cl.Addr, sweeps.Quoted(a.Config.Home))
 }
 
 // RunAtLogin gives the job to the coordinator of the SSH login, and follows it. Unlike [Runner.RunJob], it never takes over.
@@ -74,14 +74,14 @@ func (a *Runner) RunAtLogin(ctx context.Context, j *Job) error {
 	if err != nil {
 		return err
 	}
-	a.notePlace(cl, j.File, t.Name)
-	a.noteEndedHere(ctx, cl, t)
-	if err := a.renew(ctx, cl, j.File, t); err != nil {
+	a.reportWhereSweepRuns(cl, j.File, t.Name)
+	a.reportEndedLocalSweep(ctx, cl, t)
+	if err := a.applyFileChanges(ctx, cl, j.File, t); err != nil {
 		return err
 	}
 	if runs, err := j.Begin(ctx, cl, t, j.File.IdleClusterGPUsNote(ctx, cl)); err != nil || !runs {
 		return err
 	}
 	j.target = &t
-	return a.finish(ctx, cl, j)
+	return a.followToEnd(ctx, cl, j)
 }

@@ -30,10 +30,10 @@ type Target struct {
 	Slots   int  // of this process's worker; 0 if another process runs the trials
 	ended   bool // it is resumed although it had ended
 	// Of a sweep that is there: its file, the number of the file's version, and what the user's file changes.
-	source  []byte
-	version int
-	change  spec.Change
-	latest  string // the newest sweep of its file, which the file's path means
+	source          []byte
+	version         int
+	change          spec.Change
+	latestSweepName string // the newest sweep of its file, which the file's path means
 }
 
 // Resume resumes a sweep and prints what remains to be done. Failed trials run again if the sweep had ended, or was
@@ -51,9 +51,9 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 		}
 		failed -= replaced
 	}
-	left := "was interrupted; resuming it"
+	outlook := "was interrupted; resuming it"
 	if t.Slots == 0 { // another process runs the trials
-		left = "has not ended; continuing it"
+		outlook = "has not ended; continuing it"
 	}
 	if t.ended {
 		var parts []string
@@ -65,21 +65,21 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 		}
 		switch {
 		case parts != nil:
-			left = "continues with " + strings.Join(parts, " and ")
+			outlook = "continues with " + strings.Join(parts, " and ")
 		case !st.State.Terminal():
-			left = "continues"
+			outlook = "continues"
 		case st.State == sweeps.SweepCancelled:
-			left = "does not continue"
+			outlook = "does not continue"
 		default:
-			left = "already has all trials of this file, so none runs again"
+			outlook = "already has all trials of this file, so none runs again"
 		}
 	}
-	a.Note("%s %s (use --name to start a new sweep instead)", t.Name, left)
-	if t.latest != "" && t.latest != t.Name {
-		a.Warn("in other commands, %s means the newer sweep %s\nhint: use the name %s for this one", f.Path, t.latest, t.Name)
+	a.Note("%s %s (use --name to start a new sweep instead)", t.Name, outlook)
+	if t.latestSweepName != "" && t.latestSweepName != t.Name {
+		a.Warn("in other commands, %s means the newer sweep %s\nhint: use the name %s for this one", f.Path, t.latestSweepName, t.Name)
 	}
 	a.files.NoteChanges(ctx, cl, st, "\nhint: if that affects training, start a new sweep with --name")
-	if err := a.refresh(ctx, cl, f, t, st); err != nil {
+	if err := a.resendChangedFiles(ctx, cl, f, t, st); err != nil {
 		return err
 	}
 	if st.State == sweeps.SweepPaused || (t.ended && failed > 0) {
@@ -99,26 +99,26 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 func (a *Runner) ChooseTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.File) (Target, error) {
 	t, why, err := findTarget(ctx, cl, req, f)
 	if err == nil && why.text != "" {
-		a.Note("starting a new sweep, %s, because %s%s", t.Name, why.text, why.ways)
+		a.Note("starting a new sweep, %s, because %s%s", t.Name, why.text, why.hints)
 	}
 	return t, err
 }
 
 // findTarget is ChooseTarget without its message.
-func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.File) (Target, reason, error) {
+func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.File) (Target, newSweepReason, error) {
 	name := req.Name
 	var all []*sweeps.SweepStatus
 	if cl != nil {
 		var err error
 		if all, err = cl.Sweeps(ctx); err != nil {
-			return Target{}, reason{}, err
+			return Target{}, newSweepReason{}, err
 		}
 	}
-	var why reason
+	var why newSweepReason
 	taken := map[string]bool{}
 	for _, sw := range all { // the latest first
 		taken[sw.Name] = true
-		if !req.matchesName(sw.Name) || why.done {
+		if !req.matchesName(sw.Name) || why.isFinal {
 			continue
 		}
 		if !f.OwnsSweep(sw.Sweep) {
@@ -129,19 +129,19 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 		}
 		st, err := cl.Sweep(ctx, string(sw.ID)) // with its file
 		if err != nil {
-			return Target{}, reason{}, err
+			return Target{}, newSweepReason{}, err
 		}
-		t, because, err := resumeTarget(ctx, cl, f, st.Sweep, req)
+		t, candidate, err := checkResumable(ctx, cl, f, st.Sweep, req)
 		if err != nil || t.Resumed {
 			path := sweepfile.PathOf(sw.Sweep)
 			hasSameFile := func(other *sweeps.SweepStatus) bool { return path != "" && sweepfile.PathOf(other.Sweep) == path }
 			if i := slices.IndexFunc(all, hasSameFile); i >= 0 {
-				t.latest = all[i].Name
+				t.latestSweepName = all[i].Name
 			}
-			return t, reason{}, err
+			return t, newSweepReason{}, err
 		}
-		if because.done || (why.ways == "" && !why.sameFile) {
-			why = because
+		if candidate.isFinal || (why.hints == "" && !why.sameFile) {
+			why = candidate
 		}
 	}
 	if req.Named && taken[name] {
@@ -162,17 +162,17 @@ func (req Request) matchesName(name string) bool {
 	return sweepfile.IsNumberedName(name, req.Name) || sweepfile.IsNumberedName(name, sweeps.ASCIIName(req.Name))
 }
 
-// reason explains why a run does not resume a sweep; ways has the alternatives, as hint lines. It is done if no earlier sweep can be a
+// newSweepReason explains why a run does not resume a sweep; ways has the alternatives, as hint lines. It is done if no earlier sweep can be a
 // better reason.
-type reason struct {
-	text, ways string
-	done       bool
-	sameFile   bool   // only the code or the data differs, which says more than how an earlier sweep's file differs
-	complete   Target // the sweep, if the reason is that it has all trials
+type newSweepReason struct {
+	text, hints   string
+	isFinal       bool
+	sameFile      bool   // only the code or the data differs, which says more than how an earlier sweep's file differs
+	completeSweep Target // the sweep, if the reason is that it has all trials
 }
 
-// resumeTarget decides whether a run of the file resumes a sweep of its directory: if something is left to do, or only settings have changed.
-func resumeTarget(ctx context.Context, cl *home.Client, f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, why reason, err error) {
+// checkResumable decides whether a run of the file resumes a sweep of its directory: if something is left to do, or only settings have changed.
+func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, why newSweepReason, err error) {
 	ended := sw.State.Terminal()
 	before, err := spec.Parse(sw.Source, sw.File)
 	if err != nil && ended {
@@ -183,39 +183,39 @@ func resumeTarget(ctx context.Context, cl *home.Client, f *sweepfile.File, sw *s
 	}
 	now := f.WithGoalOf(before)
 	t = Target{ID: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.Compare(sw, before, now.Spec)}
-	ways := ""
+	hints := ""
 	if !ended {
-		ways = fmt.Sprintf("\nhint: %s has not ended; resume it with `swath resume %[1]s`", sw.Name)
+		hints = fmt.Sprintf("\nhint: %s has not ended; resume it with `swath resume %[1]s`", sw.Name)
 	}
 	editMayBeTheFix := sw.Counts.Finished == 0 && t.change.Another != "" // a rerun would not use it
 	if ended && sw.Counts.Failed > 0 && !editMayBeTheFix {
-		ways = fmt.Sprintf("\nhint: `swath rerun %s --failed` runs only the %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))
+		hints = fmt.Sprintf("\nhint: `swath rerun %s --failed` runs only the %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))
 	}
 	changed := f.ChangedSince(ctx, cl, sw)
 	switch {
 	case t.change.Another != "":
 		if changed == "" && req.Reuse == nil && !f.Spec.Reuse && f.Spec.CheckReuse() == nil {
-			ways = "\nhint: --reuse reuses the results of trials that both sweeps have" + ways
+			hints = "\nhint: --reuse reuses the results of trials that both sweeps have" + hints
 		}
 		source := f.DisplayName()
 		if req.Set { // the file alone may have nothing to add
 			source += " with --set"
 		} else if changed == "" && t.change.Impossible == nil && f.Path != "-" {
-			ways += fmt.Sprintf("\nhint: `swath edit %s %s` adds the new trials to %[1]s instead", sw.Name, command.Quoted(f.Path))
+			hints += fmt.Sprintf("\nhint: `swath edit %s %s` adds the new trials to %[1]s instead", sw.Name, command.Quoted(f.Path))
 		}
-		why = reason{text: fmt.Sprintf("%s differs from the file of %s in %s", source, sw.Name, t.change.Another), ways: ways}
+		why = newSweepReason{text: fmt.Sprintf("%s differs from the file of %s in %s", source, sw.Name, t.change.Another), hints: hints}
 	case changed != "" && sw.Counts.Finished > 0:
-		why = reason{text: fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, changed), ways: ways, sameFile: true}
+		why = newSweepReason{text: fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, changed), hints: hints, sameFile: true}
 	case before.OutOfTime(sw) && now.Spec.TimeLimit > 0 && now.Spec.TimeLimit <= before.TimeLimit:
-		why = reason{text: sw.Name + " has reached its time limit", ways: "\nhint: to continue it instead, raise `time_limit` or --time-limit", done: true}
+		why = newSweepReason{text: sw.Name + " has reached its time limit", hints: "\nhint: to continue it instead, raise `time_limit` or --time-limit", isFinal: true}
 	case sw.State == sweeps.SweepCancelled && !before.OutOfTime(sw):
-		why = reason{text: sw.Name + " was cancelled", ways: fmt.Sprintf("\nhint: resume it with `swath resume %s`", sw.Name), done: true}
+		why = newSweepReason{text: sw.Name + " was cancelled", hints: fmt.Sprintf("\nhint: resume it with `swath resume %s`", sw.Name), isFinal: true}
 	case ended && (sw.Counts.Failed == 0 || sw.Enough) && len(t.change.Keys) == 0:
-		draws := ""
+		hint := ""
 		if f.Spec.Method != spec.Grid { // random configurations are the same in every sweep of the file
-			draws = "\nhint: raise `run_cap` to add trials, or change `seed` to sample other configurations"
+			hint = "\nhint: raise `run_cap` to add trials, or change `seed` to sample other configurations"
 		}
-		why = reason{text: fmt.Sprintf("%s has all trials of this file and program (see `swath results %[1]s`)", sw.Name), ways: draws, done: true, complete: t}
+		why = newSweepReason{text: fmt.Sprintf("%s has all trials of this file and program (see `swath results %[1]s`)", sw.Name), hints: hint, isFinal: true, completeSweep: t}
 	default:
 		t.Resumed = true
 		*f = *now

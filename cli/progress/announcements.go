@@ -10,45 +10,45 @@ import (
 	"swath/sweeps"
 )
 
-// announce prints where the objective is read from, the errors of trials and the sweep's warnings, when they are new. It must precede
+// printNewMessages prints where the objective is read from, the errors of trials and the sweep's warnings, when they are new. It must precede
 // learn, which consumes the ended trials.
-func (r *reporter) announce(p *sweeps.Progress) {
+func (r *reporter) printNewMessages(p *sweeps.Progress) {
 	if s := p.ReadFrom; s != nil && r.f.Spec.Trainer == "" { // a built-in trainer cannot be misread
-		r.announceSource(s)
+		r.printMetricSource(s)
 	}
-	for _, line := range r.errors.news(p, console.Now()) {
+	for _, line := range r.errors.newErrorLines(p, console.Now()) {
 		r.a.Note("%s", line)
 	}
-	r.advise(p.AllWarnings)
-	r.warn(Warnings(&p.SweepStatus))
+	r.printUrgentAdvice(p.AllWarnings)
+	r.printNewWarnings(Warnings(&p.SweepStatus))
 }
 
-// advise names the key outputs at the first save, and an unused GPU, while starting over still costs little.
-func (r *reporter) advise(list sweeps.Warnings) {
+// printUrgentAdvice names the key outputs at the first save, and an unused GPU, while starting over still costs little.
+func (r *reporter) printUrgentAdvice(list sweeps.Warnings) {
 	for _, w := range list {
-		if isUrgent := w.Kind == sweeps.WarnSavedModel || w.Kind == sweeps.WarnGPUUnneeded; isUrgent && !slices.Contains(r.advised, w.Kind) {
-			r.advised = append(r.advised, w.Kind)
+		if isUrgent := w.Kind == sweeps.WarnSavedModel || w.Kind == sweeps.WarnGPUUnneeded; isUrgent && !slices.Contains(r.printedAdvice, w.Kind) {
+			r.printedAdvice = append(r.printedAdvice, w.Kind)
 			r.a.Note("note: %s", sweeps.MessageLines(w.String()))
 		}
 	}
 }
 
-// announceSource lets the user notice after the first value that swath reads the wrong number.
-func (r *reporter) announceSource(s *sweeps.MetricSource) {
+// printMetricSource lets the user notice after the first value that swath reads the wrong number.
+func (r *reporter) printMetricSource(s *sweeps.MetricSource) {
 	same := r.source != nil && r.source.Metric == s.Metric
 	if same && withoutDigits(r.source.Line) == withoutDigits(s.Line) {
 		return
 	}
 	r.source = s
-	text := fmt.Sprintf("reading %s from %s", s.Metric, origin(s))
+	text := fmt.Sprintf("reading %s from %s", s.Metric, describeSource(s))
 	if same { // a better line was found
 		text = "now " + text
 	}
 	r.a.Note("%s", text)
 }
 
-// origin names the logger or quotes the line that has a metric's values.
-func origin(s *sweeps.MetricSource) string {
+// describeSource names the logger or quotes the line that has a metric's values.
+func describeSource(s *sweeps.MetricSource) string {
 	switch {
 	case s.Logger != "":
 		return s.Logger + ", not from printed output"
@@ -76,7 +76,7 @@ func MetricSourceNote(s *sweeps.MetricSource, best *sweeps.BestLine) string {
 	if best != nil && best.Trial != s.Trial {
 		return fmt.Sprintf("%s is read from %q in trial %d (%s in trial %d)", s.Metric, best.Line, best.Trial, values, s.Trial)
 	}
-	from := origin(s)
+	from := describeSource(s)
 	if best != nil {
 		from = fmt.Sprintf("%q", best.Line)
 	}

@@ -17,25 +17,25 @@ import (
 // BestTrial is the best finished trial of a sweep, as the coordinator's ranking names it. If no configuration satisfies the metric
 // constraints, it is the trial with the smallest violation.
 type BestTrial struct {
-	aims      results.Objectives
-	Objective sweeps.Objective // without a name: the sweep has none, or several
-	names     []string         // the parameters that vary
-	Trial     *sweeps.Trial    // nil if there is none yet
-	row       results.Row      // of the trial
-	Value     float64
-	feasible  bool
+	objectives    results.Objectives
+	Objective     sweeps.Objective // without a name: the sweep has none, or several
+	varyingParams []string         // the parameters that vary
+	Trial         *sweeps.Trial    // nil if there is none yet
+	row           results.Row      // of the trial
+	Value         float64
+	feasible      bool
 
-	configurations spec.Configurations
-	sample         *sweeps.Trial // a finished trial that the others are compared with
-	differ         bool          // in their values
-	varied         bool          // in their configurations
+	configurations       spec.Configurations
+	sample               *sweeps.Trial // a finished trial that the others are compared with
+	valuesDiffer         bool          // in their values
+	configurationsDiffer bool          // in their configurations
 
-	stale bool      // a trial has ended since the coordinator was asked
-	next  time.Time // when it may be asked again
+	stale         bool      // a trial has ended since the coordinator was asked
+	nextQueryTime time.Time // when it may be asked again
 }
 
 func newBestTrial(file *spec.Spec) BestTrial {
-	l := BestTrial{names: results.Varying(file), aims: results.ObjectivesOf(file), configurations: file.Configurations(), stale: true}
+	l := BestTrial{varyingParams: results.Varying(file), objectives: results.ObjectivesOf(file), configurations: file.Configurations(), stale: true}
 	if file.Front() == nil {
 		l.Objective = file.Objective
 	}
@@ -55,19 +55,19 @@ func BestTrialOf(ctx context.Context, cl *home.Client, id sweeps.SweepID, file *
 	}
 	// The two worst trials tell whether the trials differ at all: equal trials are sorted by their index.
 	_, _, _ = cl.QueryTrials(ctx, string(id), `state == "finished"`, worst, 2, func(t *sweeps.Trial) bool {
-		l.compare(t)
+		l.recordDifferences(t)
 		return true
 	})
 	return l
 }
 
-// idleShare is how many times as long as a request took the next one waits, so that a live view does not slow a large sweep.
-const idleShare = 50
+// queryBackoffFactor is how many times as long as a request took the next one waits, so that a live view does not slow a large sweep.
+const queryBackoffFactor = 50
 
 // refresh asks the coordinator again if a trial has ended.
 func (l *BestTrial) refresh(ctx context.Context, cl *home.Client, id sweeps.SweepID) {
 	began := console.Now()
-	if !l.stale || l.Objective.Name == "" || began.Before(l.next) {
+	if !l.stale || l.Objective.Name == "" || began.Before(l.nextQueryTime) {
 		return
 	}
 	var best *sweeps.Trial
@@ -75,14 +75,14 @@ func (l *BestTrial) refresh(ctx context.Context, cl *home.Client, id sweeps.Swee
 	feasible := err == nil && len(found) == 1
 	if feasible {
 		best = found[0]
-	} else if len(l.aims.Limits) > 0 {
+	} else if len(l.objectives.Limits) > 0 {
 		_, _, _ = cl.QueryTrials(ctx, string(id), `state == "finished" and breaks != ""`, "", 1, func(t *sweeps.Trial) bool {
 			best = t
 			return false
 		})
 	}
 	now := console.Now()
-	l.stale, l.next = false, now.Add(idleShare*now.Sub(began))
+	l.stale, l.nextQueryTime = false, now.Add(queryBackoffFactor*now.Sub(began))
 	if best != nil {
 		l.set(best, feasible)
 	}
@@ -90,24 +90,24 @@ func (l *BestTrial) refresh(ctx context.Context, cl *home.Client, id sweeps.Swee
 
 // set records the best trial, if it has finished.
 func (l *BestTrial) set(best *sweeps.Trial, feasible bool) {
-	row := results.FromTrial(best, l.aims, best.Ended)
+	row := results.FromTrial(best, l.objectives, best.Ended)
 	if v, ok := row.Result(l.Objective.Name); ok {
 		l.Trial = best
 		l.row = row
 		l.Value = v
 		l.feasible = feasible
-		l.compare(best)
+		l.recordDifferences(best)
 	}
 }
 
-// add notes that a trial has ended.
-func (l *BestTrial) add(t *sweeps.Trial) {
+// addEndedTrial notes that a trial has ended.
+func (l *BestTrial) addEndedTrial(t *sweeps.Trial) {
 	l.stale = true
-	l.compare(t)
+	l.recordDifferences(t)
 }
 
-// compare notes whether a trial differs from the others.
-func (l *BestTrial) compare(t *sweeps.Trial) {
+// recordDifferences notes whether a trial differs from the others.
+func (l *BestTrial) recordDifferences(t *sweeps.Trial) {
 	s, has := t.Metrics[l.Objective.Name]
 	if !has || t.State != sweeps.TrialFinished {
 		return
@@ -116,19 +116,19 @@ func (l *BestTrial) compare(t *sweeps.Trial) {
 	first := l.sample.Metrics[l.Objective.Name]
 	v, _ := s.Best(l.Objective.Goal)
 	other, _ := first.Best(l.Objective.Goal)
-	l.differ = l.differ || v != other || s.Last != first.Last || s.Count != first.Count
-	l.varied = l.varied || l.configurations.Key(t.Params) != l.configurations.Key(l.sample.Params)
+	l.valuesDiffer = l.valuesDiffer || v != other || s.Last != first.Last || s.Count != first.Count
+	l.configurationsDiffer = l.configurationsDiffer || l.configurations.Key(t.Params) != l.configurations.Key(l.sample.Params)
 }
 
-// alike reports whether the parameters had no effect on the metric. Then no trial is the best.
-func (l *BestTrial) alike() bool { return l.varied && !l.differ }
+// parametersHadNoEffect reports whether the parameters had no effect on the metric. Then no trial is the best.
+func (l *BestTrial) parametersHadNoEffect() bool { return l.configurationsDiffer && !l.valuesDiffer }
 
 // String returns the best value and its trial; empty if there is none.
 func (l *BestTrial) String() string {
 	if l.Trial == nil {
 		return ""
 	}
-	if l.alike() {
+	if l.parametersHadNoEffect() {
 		return fmt.Sprintf("none, because all trials have the same %s, %s", l.Objective.Name, results.Short(l.Value, 4))
 	}
 	if !l.feasible {
@@ -139,17 +139,17 @@ func (l *BestTrial) String() string {
 
 // Result returns the best trial in the form of the final report: its index, its parameters and its value.
 func (l *BestTrial) Result() string {
-	if l.Trial == nil || l.alike() || !l.feasible {
+	if l.Trial == nil || l.parametersHadNoEffect() || !l.feasible {
 		return cmp.Or(l.String(), "none")
 	}
-	params := results.InlineParams(l.Trial.Params, l.names)
+	params := results.InlineParams(l.Trial.Params, l.varyingParams)
 	return fmt.Sprintf("%d%s, %s %s", l.Trial.Index, params, l.Objective.Name, results.FormatNumber(l.Value))
 }
 
 // Parameters formats the parameters of the best trial, preceded by a space.
 func (l *BestTrial) Parameters() string {
-	if l.alike() {
+	if l.parametersHadNoEffect() {
 		return " the parameters had no effect"
 	}
-	return strings.TrimSuffix(" "+l.Trial.Params.Text(l.names), " ")
+	return strings.TrimSuffix(" "+l.Trial.Params.Text(l.varyingParams), " ")
 }

@@ -13,7 +13,7 @@ import (
 	"swath/sweeps/spec"
 )
 
-func TestLeader(t *testing.T) {
+func TestBestTrial(t *testing.T) {
 	file, err := spec.Parse([]byte("method: grid\ntrainer: vit\nmetric: {name: accuracy, goal: maximize}\nparameters: {heads: {values: [2, 4]}, epochs: {value: 1}}\n"), "test.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestLeader(t *testing.T) {
 		if i == 4 {
 			trial.State = sweeps.TrialFailed
 		}
-		if l.add(trial); i >= 2 && i != 3 { // the coordinator names a failed trial only if none has finished
+		if l.addEndedTrial(trial); i >= 2 && i != 3 { // the coordinator names a failed trial only if none has finished
 			l.set(trial, true)
 		}
 	}
@@ -44,7 +44,7 @@ func TestLeader(t *testing.T) {
 			State: sweeps.TrialFinished, Params: sweeps.Params{"heads": int64(i)},
 			Metrics: map[string]sweeps.Summary{"accuracy": sweeps.Summary{}.Add(sweeps.Point{Value: 0.5})},
 		}
-		same.add(trial)
+		same.addEndedTrial(trial)
 		same.set(trial, true)
 	}
 	if got := same.String() + ":" + same.Parameters(); got != "none, because all trials have the same accuracy, 0.5: the parameters had no effect" {

@@ -18,34 +18,34 @@ import (
 // last attempt may have resumed from a checkpoint.
 type TrialTimes struct {
 	Trials int64
-	time   time.Duration // of all of them
-	// values is, by metric, how many values a complete trial reports; 0 if the trials differ. It turns the values of a running
+	total  time.Duration // of all of them
+	// valueCounts is, by metric, how many values a complete trial reports; 0 if the trials differ. It turns the values of a running
 	// trial into a fraction of its work.
-	values map[string]int64
-	curves map[sweeps.AttemptRef]curveTiming // of running trials; see TimeCurves
+	valueCounts map[string]int64
+	curves      map[sweeps.AttemptRef]curveTiming // of running trials; see TimeCurves
 }
 
 // add adds a trial that has ended.
 func (p *TrialTimes) add(t *sweeps.Trial) {
 	if t.State == sweeps.TrialFinished && !t.Reused() && t.Attempts() == 1 {
 		p.Trials++
-		p.time += t.Duration(t.Ended)
-		p.addValues(t)
+		p.total += t.Duration(t.Ended)
+		p.addValueCounts(t)
 	}
 }
 
-func (p *TrialTimes) addValues(t *sweeps.Trial) {
+func (p *TrialTimes) addValueCounts(t *sweeps.Trial) {
 	if t.Outcome.Class == sweeps.ClassStopped {
 		return
 	}
-	if p.values == nil {
-		p.values = map[string]int64{}
+	if p.valueCounts == nil {
+		p.valueCounts = map[string]int64{}
 	}
 	for name, s := range t.Metrics {
-		if n, seen := p.values[name]; !seen {
-			p.values[name] = s.Count
+		if n, seen := p.valueCounts[name]; !seen {
+			p.valueCounts[name] = s.Count
 		} else if n != s.Count {
-			p.values[name] = 0
+			p.valueCounts[name] = 0
 		}
 	}
 }
@@ -55,7 +55,7 @@ func (p *TrialTimes) MeanTrial() time.Duration {
 	if p.Trials == 0 {
 		return 0
 	}
-	return p.time / time.Duration(p.Trials)
+	return p.total / time.Duration(p.Trials)
 }
 
 // TrialTimesOf asks the coordinator for the durations of a sweep's trials. Errors are ignored, because the result is
@@ -70,9 +70,9 @@ func TrialTimesOf(ctx context.Context, cl *home.Client, id sweeps.SweepID) Trial
 	if !(count > 0 && mean >= 0) { // NaN if no trial has finished
 		return TrialTimes{}
 	}
-	times := TrialTimes{Trials: int64(count), time: sweepfile.SecondsToDuration(count * mean)}
+	times := TrialTimes{Trials: int64(count), total: sweepfile.SecondsToDuration(count * mean)}
 	_, _, _ = cl.QueryTrials(ctx, string(id), where, "-index", sample, func(t *sweeps.Trial) bool {
-		times.addValues(t)
+		times.addValueCounts(t)
 		return true
 	})
 	return times
@@ -80,9 +80,9 @@ func TrialTimesOf(ctx context.Context, cl *home.Client, id sweeps.SweepID) Trial
 
 // ETA is an estimate of a sweep's remaining time and GPU hours.
 type ETA struct {
-	left     time.Duration
+	timeLeft time.Duration
 	gpuHours float64 // 0 if no GPU is used, or the number is unknown
-	guess    bool    // it rests on at most one finished trial
+	isRough  bool    // it rests on at most one finished trial
 }
 
 // ETA estimates the remaining time. Each running trial is extrapolated from its own progress, and counts toward the mean time of the
@@ -92,7 +92,7 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 		return ETA{}, false
 	}
 	finished := p.MeanTrial()
-	known, sum := float64(p.Trials), p.time.Seconds()
+	known, sum := float64(p.Trials), p.total.Seconds()
 	var remaining, unknown []float64 // in seconds: what is left of running trials, and the age of those without known progress
 	unstarted := st.Total - st.Counts.Ended() - st.Begun
 	for _, t := range st.Running {
@@ -102,16 +102,16 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 		age := t.Duration(at)
 		e, ok := p.extrapolate(t, f, at)
 		if !ok && p.Trials > 0 && age > finished {
-			e, ok = extrapolation{trial: age.Seconds()}, true // at least
+			e, ok = extrapolation{secondsPerTrial: age.Seconds()}, true // at least
 		}
 		if !ok {
 			unknown = append(unknown, age.Seconds())
 			continue
 		}
 		known = known + 1
-		sum = sum + e.trial
+		sum = sum + e.secondsPerTrial
 		unstarted = unstarted - e.followers
-		remaining = append(remaining, max(0, e.left))
+		remaining = append(remaining, max(0, e.secondsLeft))
 	}
 	// The trials of a chain differ in length, so only the progress of a running one tells what is left.
 	if sum == 0 || (f.Spec.Continue != "" && len(remaining) == 0) {
@@ -130,24 +130,24 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 	if len(remaining) > 0 { // a trial cannot be split between slots
 		left = max(left, slices.Max(remaining), slices.Min(remaining)+trial*math.Ceil(pending/slots))
 	}
-	o := ETA{left: sweepfile.SecondsToDuration(left), gpuHours: work / 3600 * gpusOf(f, st.Running), guess: p.Trials < 2}
-	return o, o.left >= time.Second
+	o := ETA{timeLeft: sweepfile.SecondsToDuration(left), gpuHours: work / 3600 * gpusPerTrial(f, st.Running), isRough: p.Trials < 2}
+	return o, o.timeLeft >= time.Second
 }
 
 // String formats the estimate, as in "about 1h30m left, 6.0 GPU hours".
 func (o ETA) String() string {
-	s := fmt.Sprintf("about %s left", console.Duration(o.left.Round(time.Second)))
+	s := fmt.Sprintf("about %s left", console.Duration(o.timeLeft.Round(time.Second)))
 	if o.gpuHours >= 0.05 {
 		s += fmt.Sprintf(", %.1f GPU hours", o.gpuHours)
 	}
-	if o.guess {
+	if o.isRough {
 		s += " (rough estimate)"
 	}
 	return s
 }
 
-// gpusOf returns how many GPUs a trial uses on average. If the file does not mention GPUs, the number comes from a running trial.
-func gpusOf(f *sweepfile.File, running []*sweeps.Trial) float64 {
+// gpusPerTrial returns how many GPUs a trial uses on average. If the file does not mention GPUs, the number comes from a running trial.
+func gpusPerTrial(f *sweepfile.File, running []*sweeps.Trial) float64 {
 	if f.Spec.Needs().WantsGPU() {
 		return f.MeanGPUs()
 	}
@@ -159,20 +159,20 @@ func gpusOf(f *sweepfile.File, running []*sweeps.Trial) float64 {
 	return 0
 }
 
-// maxAsked is how many trials of an earlier sweep are used to estimate the trial time.
-const maxAsked = 1000
+// maxEarlierTrials is how many trials of an earlier sweep are used to estimate the trial time.
+const maxEarlierTrials = 1000
 
 // EarlierTrialTimes returns the trial durations and the name of this file's last sweep in the home directory, if any.
 // Only comparable trials count: shorter training runs and other versions of the program are excluded.
-func (a *Follower) EarlierTrialTimes(ctx context.Context, f *sweepfile.File) (so TrialTimes, sweep string) {
+func (a *Follower) EarlierTrialTimes(ctx context.Context, f *sweepfile.File) (times TrialTimes, sweep string) {
 	cl, err := a.Config.OnHome(ctx, home.ToRead)
 	if err != nil || cl == nil {
-		return so, ""
+		return times, ""
 	}
 	defer cl.Close()
 	all, err := cl.Sweeps(ctx)
 	if err != nil {
-		return so, ""
+		return times, ""
 	}
 	for _, sw := range all { // the latest first
 		if !sweepfile.IsNumberedName(sw.Name, f.Spec.Name) || !f.OwnsSweep(sw.Sweep) || f.ChangedSince(ctx, cl, sw.Sweep) != "" {
@@ -181,14 +181,14 @@ func (a *Follower) EarlierTrialTimes(ctx context.Context, f *sweepfile.File) (so
 		asked := 0
 		err := cl.Trials(ctx, string(sw.ID), func(t *sweeps.Trial) bool {
 			if f.Spec.Like(t.Params) {
-				so.add(t)
+				times.add(t)
 			}
 			asked++
-			return asked < maxAsked
+			return asked < maxEarlierTrials
 		})
-		if err == nil && so.Trials > 0 {
-			return so, sw.Name
+		if err == nil && times.Trials > 0 {
+			return times, sw.Name
 		}
 	}
-	return so, ""
+	return times, ""
 }

@@ -52,8 +52,8 @@ func TestETA(t *testing.T) {
 			Sweep: &sweeps.Sweep{State: sweeps.SweepRunning, Counts: sweeps.Counts{Finished: times.Trials}},
 			Total: times.Trials + int64(len(c.running)) + c.pending, Begun: int64(len(c.running)), Running: c.running,
 		}
-		if got, ok := times.ETA(st, testFile(t, ""), now); ok != (c.want > 0) || got.left.Round(time.Second) != c.want {
-			t.Errorf("%s: %s left (%t), want %s", c.name, got.left, ok, c.want)
+		if got, ok := times.ETA(st, testFile(t, ""), now); ok != (c.want > 0) || got.timeLeft.Round(time.Second) != c.want {
+			t.Errorf("%s: %s left (%t), want %s", c.name, got.timeLeft, ok, c.want)
 		}
 	}
 }

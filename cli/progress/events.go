@@ -25,16 +25,16 @@ type event struct {
 // jsonView prints one event per line.
 type jsonView struct {
 	reporter
-	page           string
+	dashboardURL   string
 	started        bool
 	printedAttempt map[int64]int // by index, the last attempt whose end was printed
-	printed        time.Time
-	why            []string // why no trial can start
+	lastPrintTime  time.Time
+	waitReasons    []string // why no trial can start
 	err            error
 
-	mu     sync.Mutex    // any goroutine may warn
-	queued []app.Message // warnings that have no event yet
-	all    []app.Message
+	mu              sync.Mutex    // any goroutine may warn
+	pendingWarnings []app.Message // warnings that have no event yet
+	allWarnings     []app.Message
 }
 
 func (v *jsonView) emit(e event) {
@@ -47,57 +47,57 @@ func (v *jsonView) update(p *sweeps.Progress) error {
 	sweep := apijson.FromSweep(&p.SweepStatus)
 	if !v.started {
 		v.started = true
-		v.emit(event{Event: apijson.Event{Event: "sweep", Sweep: sweep, Workers: p.Workers, Slots: p.Slots, Page: v.page}})
+		v.emit(event{Event: apijson.Event{Event: "sweep", Sweep: sweep, Workers: p.Workers, Slots: p.Slots, Page: v.dashboardURL}})
 		v.a.StreamWarnings(func(m app.Message) {
 			v.mu.Lock()
 			defer v.mu.Unlock()
-			v.queued = append(v.queued, m)
+			v.pendingWarnings = append(v.pendingWarnings, m)
 		})
 	}
 	for _, t := range p.Ended {
-		v.ended(sweep, t)
+		v.printTrialEnd(sweep, t)
 	}
-	v.learn(p)
-	v.warn(Warnings(&p.SweepStatus))
-	return v.progress(p, time.Second)
+	v.consumeEndedTrials(p)
+	v.printNewWarnings(Warnings(&p.SweepStatus))
+	return v.emitProgress(p, time.Second)
 }
 
 // emitWarnings prints an event for each new warning.
 func (v *jsonView) emitWarnings(p *sweeps.Progress) {
 	v.mu.Lock()
-	queued := v.queued
-	v.queued = nil
+	queued := v.pendingWarnings
+	v.pendingWarnings = nil
 	v.mu.Unlock()
 	for _, m := range queued {
 		v.emit(event{Event: apijson.Event{Event: "warning", Sweep: apijson.FromSweep(&p.SweepStatus)}, Message: &m})
 	}
-	v.all = append(v.all, queued...)
+	v.allWarnings = append(v.allWarnings, queued...)
 }
 
-// progress prints new warnings, and a progress event at most once per interval.
-func (v *jsonView) progress(p *sweeps.Progress, interval time.Duration) error {
+// emitProgress prints new warnings, and a progress event at most once per interval.
+func (v *jsonView) emitProgress(p *sweeps.Progress, interval time.Duration) error {
 	v.emitWarnings(p)
 	if p.State != sweeps.SweepRunning || p.Begun > 0 {
-		v.why = nil
+		v.waitReasons = nil
 	}
 	at := console.Now()
-	if at.Sub(v.printed) < interval {
+	if at.Sub(v.lastPrintTime) < interval {
 		return v.err
 	}
-	v.printed = at
+	v.lastPrintTime = at
 	e := apijson.Event{Event: "progress", Sweep: apijson.FromSweep(&p.SweepStatus), Workers: p.Workers, Slots: p.Slots}
 	if v.bestSoFar().feasible {
 		e.Best = &v.best.row
 	}
 	if o, ok := v.eta(p, at); ok {
-		e.Left = o.left.Seconds()
+		e.Left = o.timeLeft.Seconds()
 	}
-	v.emit(event{Event: e, Waiting: v.why})
+	v.emit(event{Event: e, Waiting: v.waitReasons})
 	return v.err
 }
 
-// ended prints the end of a trial, once per attempt.
-func (v *jsonView) ended(sweep apijson.Sweep, t *sweeps.Trial) {
+// printTrialEnd prints the end of a trial, once per attempt.
+func (v *jsonView) printTrialEnd(sweep apijson.Sweep, t *sweeps.Trial) {
 	if last, printed := v.printedAttempt[t.Index]; printed && last == t.Attempt {
 		return
 	}
@@ -114,35 +114,35 @@ func (v *jsonView) catchUp(ctx context.Context, cl *home.Client, id sweeps.Sweep
 	}
 	return cl.Trials(ctx, string(id), func(t *sweeps.Trial) bool {
 		if t.State.Terminal() && t.Ended.After(v.a.Began) {
-			v.ended(apijson.FromSweep(st), t)
+			v.printTrialEnd(apijson.FromSweep(st), t)
 		}
 		return v.err == nil
 	})
 }
 
 // refresh shows at intervals that the command is alive.
-func (v *jsonView) refresh(p *sweeps.Progress) error { return v.progress(p, console.LogInterval) }
+func (v *jsonView) refresh(p *sweeps.Progress) error { return v.emitProgress(p, console.LogInterval) }
 
-func (v *jsonView) waits(wait sweeps.Wait) {
+func (v *jsonView) showWaitReasons(wait sweeps.Wait) {
 	if len(wait.Sentences) == 0 {
 		return
 	}
-	v.why, v.printed = nil, time.Time{} // the refresh that follows prints it
+	v.waitReasons, v.lastPrintTime = nil, time.Time{} // the refresh that follows prints it
 	for _, sentence := range wait.Sentences {
-		v.why = append(v.why, v.a.WithConnFlags(sentence))
+		v.waitReasons = append(v.waitReasons, v.a.WithConnFlags(sentence))
 	}
 }
 
 func (v *jsonView) close() {}
 
-func (v *jsonView) report(_ context.Context, _ *home.Client, end *ending) error {
-	v.warn(end.warnings(v.f.Spec))
+func (v *jsonView) printResults(_ context.Context, _ *home.Client, end *sweepOutcome) error {
+	v.printNewWarnings(end.warnings(v.f.Spec))
 	v.emitWarnings(end.Progress)
 	best := end.ranking(v.f.Spec).Summary(end.rows)
 	sweep := apijson.FromSweep(&end.SweepStatus)
 	if end.summary != nil {
 		sweep.Answer = end.summary.Listed()
 	}
-	v.emit(event{Event: apijson.Event{Event: "end", Sweep: sweep, Best: best.Best, Nearest: best.Nearest}, Warnings: v.all})
+	v.emit(event{Event: apijson.Event{Event: "end", Sweep: sweep, Best: best.Best, Nearest: best.Nearest}, Warnings: v.allWarnings})
 	return v.err
 }

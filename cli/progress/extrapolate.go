@@ -15,16 +15,16 @@ import (
 
 // extrapolation is what a running trial's own progress predicts. Times are in seconds.
 type extrapolation struct {
-	left      float64 // until the trial and its followers have ended
-	followers int64   // the trials that will continue it
-	trial     float64 // the mean duration of a trial of its chain, without interruptions
+	secondsLeft     float64 // until the trial and its followers have ended
+	followers       int64   // the trials that will continue it
+	secondsPerTrial float64 // the mean duration of a trial of its chain, without interruptions
 }
 
 // extrapolate returns false if the trial's progress or speed is unknown.
 func (p *TrialTimes) extrapolate(t *sweeps.Trial, f *sweepfile.File, at time.Time) (extrapolation, bool) {
 	age := t.Duration(at).Seconds()
 	if fixed := f.Spec.TrainTime.Seconds(); fixed > 0 {
-		return extrapolation{left: fixed - age, trial: fixed}, true
+		return extrapolation{secondsLeft: fixed - age, secondsPerTrial: fixed}, true
 	}
 	metric, all := p.progressMetric(t, f)
 	if all == 0 {
@@ -41,7 +41,7 @@ func (p *TrialTimes) extrapolate(t *sweeps.Trial, f *sweepfile.File, at time.Tim
 		return extrapolation{}, false // its values include those of earlier training, but its age does not
 	}
 	whole := float64(all) * chain.Growth * interval
-	return extrapolation{left: whole - done*interval, followers: chain.After, trial: whole / float64(chain.Before+1+chain.After)}, true
+	return extrapolation{secondsLeft: whole - done*interval, followers: chain.After, secondsPerTrial: whole / float64(chain.Before+1+chain.After)}, true
 }
 
 func continuesTraining(t *sweeps.Trial, f *sweepfile.File) bool {
@@ -56,14 +56,14 @@ func (p *TrialTimes) progressMetric(t *sweeps.Trial, f *sweepfile.File) (metric 
 	if all > 0 && t.Metrics[metric].Count > 0 {
 		return metric, all
 	}
-	if p.values[metric] < 2 {
-		for _, name := range slices.Sorted(maps.Keys(p.values)) {
-			if p.values[name] > p.values[metric] {
+	if p.valueCounts[metric] < 2 {
+		for _, name := range slices.Sorted(maps.Keys(p.valueCounts)) {
+			if p.valueCounts[name] > p.valueCounts[metric] {
 				metric = name
 			}
 		}
 	}
-	done, all := t.Metrics[metric].Count, p.values[metric]
+	done, all := t.Metrics[metric].Count, p.valueCounts[metric]
 	if done == 0 || all < 2 || done > all || continuesTraining(t, f) {
 		return "", 0
 	}
@@ -72,11 +72,11 @@ func (p *TrialTimes) progressMetric(t *sweeps.Trial, f *sweepfile.File) (metric 
 
 // curveTiming is the rate at which a trial reports a metric. Values keep their timestamps when a trial resumes or continues another one.
 type curveTiming struct {
-	metric   string
-	values   int64
-	interval time.Duration // between two values; 0 if unknown
-	last     time.Time     // of the last value
-	fetched  time.Time
+	metric    string
+	values    int64
+	interval  time.Duration // between two values; 0 if unknown
+	last      time.Time     // of the last value
+	fetchTime time.Time
 }
 
 const (
@@ -96,7 +96,7 @@ func (p *TrialTimes) TimeCurves(ctx context.Context, cl *home.Client, st *sweeps
 		}
 		curve := p.curves[t.Latest()]
 		metric, all := p.progressMetric(t, f)
-		isStale := t.Metrics[metric].Count != curve.values && at.Sub(curve.fetched) >= timingInterval
+		isStale := t.Metrics[metric].Count != curve.values && at.Sub(curve.fetchTime) >= timingInterval
 		if isStale && all > 0 && all <= maxTimedValues {
 			var times []time.Time
 			_ = cl.Series(home.WithoutRetry(ctx), string(st.ID), metric, strconv.FormatInt(t.Index, 10), func(piece wire.SeriesPiece) bool {
@@ -116,9 +116,9 @@ func (p *TrialTimes) TimeCurves(ctx context.Context, cl *home.Client, st *sweeps
 // because buffered output arrives in bursts. For earlier values it uses the median, which ignores interruptions.
 func timingOf(t *sweeps.Trial, metric string, times []time.Time, at time.Time) curveTiming {
 	if len(times) == 0 {
-		return curveTiming{fetched: at}
+		return curveTiming{fetchTime: at}
 	}
-	curve := curveTiming{metric: metric, values: int64(len(times)), last: times[len(times)-1], fetched: at}
+	curve := curveTiming{metric: metric, values: int64(len(times)), last: times[len(times)-1], fetchTime: at}
 	inherited := slices.IndexFunc(times, t.Started.Before)
 	if inherited < 0 {
 		inherited = len(times)

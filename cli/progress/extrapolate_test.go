@@ -56,17 +56,17 @@ func TestETAOfLongTrials(t *testing.T) {
 			reported = append(reported, ago(minutes))
 		}
 		times := TrialTimes{curves: map[sweeps.AttemptRef]curveTiming{trial.Latest(): timingOf(trial, metric, reported, now)}}
-		if got, ok := times.ETA(st, f, now); ok != (c.want > 0) || got.left.Round(time.Second) != time.Duration(c.want)*time.Minute {
-			t.Errorf("%s: %s left (%t), want %d minutes", c.name, got.left, ok, c.want)
+		if got, ok := times.ETA(st, f, now); ok != (c.want > 0) || got.timeLeft.Round(time.Second) != time.Duration(c.want)*time.Minute {
+			t.Errorf("%s: %s left (%t), want %d minutes", c.name, got.timeLeft, ok, c.want)
 		}
 		if c.index > 0 {
-			untimed := TrialTimes{Trials: 1, time: 50 * time.Minute}
+			untimed := TrialTimes{Trials: 1, total: 50 * time.Minute}
 			if got, ok := untimed.ETA(st, f, now); ok {
-				t.Errorf("%s: %s left before its speed is known", c.name, got.left)
+				t.Errorf("%s: %s left before its speed is known", c.name, got.timeLeft)
 			}
 			st.Begun, st.Running = 0, nil
 			if got, ok := untimed.ETA(st, f, now); ok {
-				t.Errorf("%s: %s left before it starts, as if all trials were as short as the first", c.name, got.left)
+				t.Errorf("%s: %s left before it starts, as if all trials were as short as the first", c.name, got.timeLeft)
 			}
 		}
 	}

@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	// mostFailed limits the failed trials that are read to list their errors.
-	mostFailed = 1000
-	// mostErrors limits the errors that are printed while a sweep runs, because each trial may have its own.
-	mostErrors = 10
+	// maxFailedTrials limits the failed trials that are read to list their errors.
+	maxFailedTrials = 1000
+	// maxErrors limits the errors that are printed while a sweep runs, because each trial may have its own.
+	maxErrors = 10
 )
 
 // FailureLines describes the errors of a sweep's failed trials, one per line. There are none if the coordinator does not answer.
@@ -25,19 +25,19 @@ func FailureLines(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) 
 	if st.Counts.Failed == 0 {
 		return nil
 	}
-	rows := matching(ctx, cl, st.ID, `state == "failed"`, time.Time{})
+	rows := queryFailedRows(ctx, cl, st.ID, `state == "failed"`, time.Time{})
 	q := wire.Question{Sweeps: []string{string(st.ID)}, Where: `worker != ""`, GroupBy: "worker", Agg: "count()"}
 	workers, _, err := cl.QueryGroups(ctx, q)
 	lines := results.FailureLines(results.Failures(rows, time.Time{}), err == nil && len(workers.Groups) > 1)
-	if len(rows) == mostFailed && st.Counts.Failed > mostFailed {
-		lines = append(lines, fmt.Sprintf("(of the first %s failed trials)", console.Thousands(mostFailed)))
+	if len(rows) == maxFailedTrials && st.Counts.Failed > maxFailedTrials {
+		lines = append(lines, fmt.Sprintf("(of the first %s failed trials)", console.Thousands(maxFailedTrials)))
 	}
 	return lines
 }
 
-// matching returns the first trials that match a filter, except those whose error a rerun has made obsolete. since is when the command began.
-func matching(ctx context.Context, cl *home.Client, id sweeps.SweepID, where string, since time.Time) (rows []results.Row) {
-	_, _, _ = cl.QueryTrials(ctx, string(id), where, "index", mostFailed, func(t *sweeps.Trial) bool { // the final report lists the errors too
+// queryFailedRows returns the first trials that match a filter, except those whose error a rerun has made obsolete. since is when the command began.
+func queryFailedRows(ctx context.Context, cl *home.Client, id sweeps.SweepID, where string, since time.Time) (rows []results.Row) {
+	_, _, _ = cl.QueryTrials(ctx, string(id), where, "index", maxFailedTrials, func(t *sweeps.Trial) bool { // the final report lists the errors too
 		// A rerun resets the count. Running out of memory or time may be free.
 		isFree := t.Outcome.Class == sweeps.ClassOOM || t.Outcome.Class == sweeps.ClassTimeout
 		if wasRerun := t.State == sweeps.TrialPending && t.Charged == 0 && (!isFree || t.Ended.Before(since)); !wasRerun {
@@ -50,43 +50,43 @@ func matching(ctx context.Context, cl *home.Client, id sweeps.SweepID, where str
 
 // errorLog finds the errors of a running sweep that have not been shown.
 type errorLog struct {
-	query func(where string) []results.Row // nil until the view is connected
-	shown map[string]bool                  // by results.FailureKey
-	since time.Time                        // earlier errors are not shown
+	query     func(where string) []results.Row // nil until the view is connected
+	shownKeys map[string]bool                  // by results.FailureKey
+	since     time.Time                        // earlier errors are not shown
 	// The counts at the last query. Progress messages lack the trials that wait for a retry, or that failed before the command began.
-	failed, retrying int64
-	queried          time.Time
+	failedCount, retryingCount int64
+	lastQueryTime              time.Time
 }
 
-// news returns a line for each error that occurs for the first time. A sweep that has ended has none, because its report lists them.
-func (l *errorLog) news(p *sweeps.Progress, at time.Time) (lines []string) {
-	l.failed, l.retrying = min(l.failed, p.Counts.Failed), min(l.retrying, p.Counts.Retrying)
-	if p.State.Terminal() || len(l.shown) >= mostErrors {
+// newErrorLines returns a line for each error that occurs for the first time. A sweep that has ended has none, because its report lists them.
+func (l *errorLog) newErrorLines(p *sweeps.Progress, at time.Time) (lines []string) {
+	l.failedCount, l.retryingCount = min(l.failedCount, p.Counts.Failed), min(l.retryingCount, p.Counts.Retrying)
+	if p.State.Terminal() || len(l.shownKeys) >= maxErrors {
 		return nil
 	}
 	var rows []results.Row
 	for _, t := range p.Ended {
 		if t.State == sweeps.TrialFailed {
 			rows = append(rows, results.FromTrial(t, results.Objectives{}, at))
-			l.failed++
+			l.failedCount++
 		}
 	}
-	if more := p.Counts.Failed > l.failed || p.Counts.Retrying > l.retrying; more && l.query != nil && at.Sub(l.queried) >= time.Second {
+	if more := p.Counts.Failed > l.failedCount || p.Counts.Retrying > l.retryingCount; more && l.query != nil && at.Sub(l.lastQueryTime) >= time.Second {
 		rows = append(rows, l.query(`error != "" and state in ["failed", "pending"] and (state == "failed" or class not in ["lost", "preempted", "cancelled"])`)...)
-		l.failed = p.Counts.Failed
-		l.retrying = p.Counts.Retrying
-		l.queried = at
+		l.failedCount = p.Counts.Failed
+		l.retryingCount = p.Counts.Retrying
+		l.lastQueryTime = at
 	}
-	if l.shown == nil {
-		l.shown = map[string]bool{}
+	if l.shownKeys == nil {
+		l.shownKeys = map[string]bool{}
 	}
 	for i := range rows {
 		r := &rows[i]
 		if r.Ended.Before(l.since) {
 			continue
 		}
-		if key := results.FailureKey(r); !l.shown[key] && len(l.shown) < mostErrors {
-			l.shown[key] = true
+		if key := results.FailureKey(r); !l.shownKeys[key] && len(l.shownKeys) < maxErrors {
+			l.shownKeys[key] = true
 			line := fmt.Sprintf("trial %d failed", r.Index)
 			if p.Workers > 1 && r.Worker != "" {
 				line += " on worker " + r.Worker

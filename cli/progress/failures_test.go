@@ -17,7 +17,7 @@ func TestEachErrorIsShownWhenItFirstHappens(t *testing.T) {
 	expect := func(want ...string) {
 		t.Helper()
 		at = at.Add(time.Second)
-		if got := log.news(p, at); !slices.Equal(got, want) {
+		if got := log.newErrorLines(p, at); !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 		p.Ended = nil

@@ -49,16 +49,16 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 		defer cancel()
 	}
 	last, err := a.showProgress(waiting, cl, id, f, view, opt)
-	done := func() bool { return last != nil && (last.State.Terminal() || opt.leaves(last)) }
+	done := func() bool { return last != nil && (last.State.Terminal() || opt.exitsOnPause(last)) }
 	isDisconnected := func() bool { return errors.Is(err, sweeps.ErrUnavailable) || (err == nil && !done()) }
 	for opt.Waits && waiting.Err() == nil && isDisconnected() {
-		again, lost := a.Reconnect(waiting, cl, id, cmp.Or(err, ErrStopped))
+		reconnected, lost := a.Reconnect(waiting, cl, id, cmp.Or(err, ErrStopped))
 		if lost != nil {
 			err = lost
 			break
 		}
-		defer again.Close() // one more client for each restart of the coordinator
-		cl = again
+		defer reconnected.Close() // one more client for each restart of the coordinator
+		cl = reconnected
 		last, err = a.showProgress(waiting, cl, id, f, view, opt)
 	}
 	view.close()
@@ -74,21 +74,21 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 	case !done():
 		return ErrStopped
 	}
-	end, err := a.readEnding(ctx, cl, last, f)
+	end, err := a.readOutcome(ctx, cl, last, f)
 	if err != nil {
 		return err
 	}
-	if err := view.report(ctx, cl, end); err != nil {
+	if err := view.printResults(ctx, cl, end); err != nil {
 		return err
 	}
-	if end.failed(f.Spec, opt) {
+	if end.isFailure(f.Spec, opt) {
 		return app.ErrTrialsFailed
 	}
 	return nil
 }
 
-// readEnding reads the results of a sweep.
-func (a *Follower) readEnding(ctx context.Context, cl *home.Client, last *sweeps.Progress, f *sweepfile.File) (*ending, error) {
+// readOutcome reads the results of a sweep.
+func (a *Follower) readOutcome(ctx context.Context, cl *home.Client, last *sweeps.Progress, f *sweepfile.File) (*sweepOutcome, error) {
 	if st, err := cl.Sweep(ctx, string(last.ID)); err == nil && st.State == last.State { // the objective may have been chosen after the last message
 		last.SweepStatus = *st
 	}
@@ -96,21 +96,21 @@ func (a *Follower) readEnding(ctx context.Context, cl *home.Client, last *sweeps
 	if err != nil {
 		return nil, err
 	}
-	end := &ending{
+	end := &sweepOutcome{
 		Progress: last, data: results.NewDataset(results.Source{Name: last.Name, File: f.Spec, Batches: batches}, console.Now()),
-		summary: a.query.Conclude(ctx, cl, &last.SweepStatus, ""), noValue: LacksObjective(ctx, cl, &last.SweepStatus, f.Spec),
-		began: a.Began,
+		summary: a.query.Conclude(ctx, cl, &last.SweepStatus, ""), lacksObjective: LacksObjective(ctx, cl, &last.SweepStatus, f.Spec),
+		commandStart: a.Began,
 	}
 	end.rows, err = end.data.Rows()
 	return end, err
 }
 
-// failed reports whether the command must exit with code 1.
-func (e *ending) failed(file *spec.Spec, opt Options) bool {
-	noResult := e.noValue || (file.Objective.Name == "" && e.Counts.Finished == 0)
+// isFailure reports whether the command must exit with code 1.
+func (e *sweepOutcome) isFailure(file *spec.Spec, opt Options) bool {
+	noResult := e.lacksObjective || (file.Objective.Name == "" && e.Counts.Finished == 0)
 	cancelledWithoutResult := noResult && e.State == sweeps.SweepCancelled
 	failsByPause := opt.FailPaused && e.State == sweeps.SweepPaused
-	return e.Counts.Failed > 0 || (e.noValue && opt.Strict) || cancelledWithoutResult || failsByPause
+	return e.Counts.Failed > 0 || (e.lacksObjective && opt.Strict) || cancelledWithoutResult || failsByPause
 }
 
 // showProgress shows a sweep's progress after every change, and at intervals in between, until the sweep has ended or opt
@@ -137,7 +137,7 @@ func (a *Follower) showProgress(
 	}()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	stalled := stall{workerReady: opt.WorkerReady}
+	stalled := stallDetector{workerReady: opt.WorkerReady}
 	for {
 		select {
 		case p := <-updates:
@@ -145,7 +145,7 @@ func (a *Follower) showProgress(
 			last = p
 			choseObjective := f.ObjectiveOpen && a.files.ChooseObjective(ctx, cl, f, last)
 			if choseObjective || f.Refresh(ctx, cl, last) || first {
-				view.judge(ctx, cl, last.ID)
+				view.reloadBestTrial(ctx, cl, last.ID)
 			}
 			if err = view.update(last); err == nil && first {
 				err = view.catchUp(ctx, cl, last.ID)
@@ -155,16 +155,16 @@ func (a *Follower) showProgress(
 			return last, e
 		case <-tick.C:
 			if last != nil {
-				view.waits(stalled.why(ctx, cl, last))
+				view.showWaitReasons(stalled.explainWait(ctx, cl, last))
 				err = view.refresh(last)
 			}
 		}
-		if err != nil || (last != nil && opt.leaves(last)) {
+		if err != nil || (last != nil && opt.exitsOnPause(last)) {
 			return last, err
 		}
 	}
 }
 
-func (o Options) leaves(p *sweeps.Progress) bool {
+func (o Options) exitsOnPause(p *sweeps.Progress) bool {
 	return o.LeavePaused && p.State == sweeps.SweepPaused && p.Counts.Running == 0
 }

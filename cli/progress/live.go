@@ -22,11 +22,11 @@ type liveView struct {
 }
 
 func (v *liveView) update(p *sweeps.Progress) error {
-	v.announce(p)
-	v.learn(p)
+	v.printNewMessages(p)
+	v.consumeEndedTrials(p)
 	at := console.Now()
 	width, height, _ := console.TerminalSize(v.out)
-	lines := []string{bar(p, min(20, width/4)) + " " + v.headline(p, at)}
+	lines := []string{progressBar(p, min(20, width/4)) + " " + v.progressLine(p, at)}
 	if p.State == sweeps.SweepPaused {
 		lines = append(lines, "  paused: "+p.Reason)
 	}
@@ -39,13 +39,13 @@ func (v *liveView) update(p *sweeps.Progress) error {
 			running = append(running, t)
 		}
 	}
-	const most = 12
-	room := min(most, max(0, height-1-len(lines)))
+	const maxRows = 12
+	room := min(maxRows, max(0, height-1-len(lines)))
 	if len(running) > room {
 		room = max(0, room-1) // for the line that counts the others
 	}
 	shown := running[:min(len(running), room)]
-	lines = append(lines, trialLines(shown, v.f.Spec, v.best.names, at, width-1)...)
+	lines = append(lines, trialLines(shown, v.f.Spec, v.best.varyingParams, at, width-1)...)
 	if more := p.Begun - int64(len(shown)); more > 0 {
 		lines = append(lines, fmt.Sprintf("  … and %d more", more))
 	}
@@ -78,8 +78,8 @@ func trialLines(list []*sweeps.Trial, file *spec.Spec, names []string, at time.T
 		step, metric, speed := "", "", ""
 		if len(t.Metrics) > 0 {
 			step = "step " + LastStep(t)
-			metric = "last " + shownMetric(t, file)
-			speed = speedOf(t, at)
+			metric = "last " + formatLastValue(t, file)
+			speed = formatSpeed(t, at)
 		}
 		rows = append(rows, append(row, metric, step, console.Duration(t.Duration(at)), speed))
 	}
@@ -117,18 +117,18 @@ func Numeric(list []*sweeps.Trial, name string) bool {
 	})
 }
 
-// speedOf returns the training speed: images per second if the trial reports that, and otherwise metric values per second.
-func speedOf(t *sweeps.Trial, at time.Time) string {
+// formatSpeed returns the training speed: images per second if the trial reports that, and otherwise metric values per second.
+func formatSpeed(t *sweeps.Trial, at time.Time) string {
 	if speed, ok := t.Metrics["images_per_second"]; ok {
 		return fmt.Sprintf("%.0f images/s", speed.Last)
 	}
 	if d := t.Duration(at).Seconds(); d > 0 {
-		return fmt.Sprintf("%.3g values/s", float64(pointsOf(t))/d)
+		return fmt.Sprintf("%.3g values/s", float64(longestCurveLength(t))/d)
 	}
 	return ""
 }
 
-func pointsOf(t *sweeps.Trial) int64 {
+func longestCurveLength(t *sweeps.Trial) int64 {
 	n := int64(0)
 	for _, s := range t.Metrics {
 		n = max(n, s.Count)
@@ -136,9 +136,9 @@ func pointsOf(t *sweeps.Trial) int64 {
 	return n
 }
 
-// shownMetric returns the last value of the objective, or of each goal if there are several. Without an objective it is
+// formatLastValue returns the last value of the objective, or of each goal if there are several. Without an objective it is
 // the first metric.
-func shownMetric(t *sweeps.Trial, file *spec.Spec) string {
+func formatLastValue(t *sweeps.Trial, file *spec.Spec) string {
 	var goals []string
 	for _, goal := range file.Front() {
 		if s, ok := t.Metrics[goal.Name]; ok {
@@ -159,8 +159,8 @@ func shownMetric(t *sweeps.Trial, file *spec.Spec) string {
 	return name + " " + results.Short(s.Last, 4)
 }
 
-// bar is a progress bar of n cells.
-func bar(p *sweeps.Progress, n int) string {
+// progressBar is a progress bar of n cells.
+func progressBar(p *sweeps.Progress, n int) string {
 	if p.Total <= 0 {
 		return "[" + strings.Repeat("·", n) + "]"
 	}

@@ -13,19 +13,19 @@ import (
 	"swath/sweeps"
 )
 
-// patience is how long a command that follows a sweep or a trial waits for a coordinator that has stopped: long enough
+// reconnectTimeout is how long a command that follows a sweep or a trial waits for a coordinator that has stopped: long enough
 // for a machine to reboot.
-const patience = 10 * time.Minute
+const reconnectTimeout = 10 * time.Minute
 
 // Reconnect waits until a coordinator serves the sweep again, or the home directory shows that the sweep has ended. was
 // is the lost connection, which must stay open, and lost is its error. It does not wait for a coordinator that rejects the user.
-func (a *Follower) Reconnect(ctx context.Context, was *home.Client, sweep string, lost error) (*home.Client, error) {
-	if was.OverSSH() {
-		return a.reconnectSSH(ctx, was, sweep)
+func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep string, lost error) (*home.Client, error) {
+	if previous.OverSSH() {
+		return a.reconnectSSH(ctx, previous, sweep)
 	}
 	ctx = home.WithoutRetry(ctx) // this loop retries
-	gone, login := false, was.Addr != "" && was.Addr == a.Config.Login()
-	for end := console.Now().Add(patience); console.Now().Before(end); {
+	announced, login := false, previous.Addr != "" && previous.Addr == a.Config.Login()
+	for end := console.Now().Add(reconnectTimeout); console.Now().Before(end); {
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
@@ -35,7 +35,7 @@ func (a *Follower) Reconnect(ctx context.Context, was *home.Client, sweep string
 		if err == nil {
 			var st *sweeps.SweepStatus
 			if st, err = cl.Sweep(ctx, sweep); err == nil && (!cl.Offline || st.State.Terminal()) {
-				if gone {
+				if announced {
 					a.Note("reconnected to the coordinator")
 				}
 				return cl, nil
@@ -45,19 +45,19 @@ func (a *Follower) Reconnect(ctx context.Context, was *home.Client, sweep string
 				return nil, err
 			}
 		}
-		if !gone {
+		if !announced {
 			a.Note("lost the connection to the coordinator; waiting until it is back")
-			gone = true
+			announced = true
 		}
 	}
-	return nil, fmt.Errorf("the coordinator did not come back within %s: %w", console.Duration(patience), lost)
+	return nil, fmt.Errorf("the coordinator did not come back within %s: %w", console.Duration(reconnectTimeout), lost)
 }
 
 // reconnectSSH waits until a client has logged in again. The time without a network does not count, because a laptop may be offline all
 // night while its sweep continues.
 func (a *Follower) reconnectSSH(ctx context.Context, cl *home.Client, sweep string) (*home.Client, error) {
 	a.Note("lost the connection to %s; waiting until it is back", cl.Addr)
-	for end := console.Now().Add(patience); ; {
+	for end := console.Now().Add(reconnectTimeout); ; {
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
@@ -73,9 +73,9 @@ func (a *Follower) reconnectSSH(ctx context.Context, cl *home.Client, sweep stri
 		case errors.Is(cause, launch.ErrRejected):
 			return nil, cause
 		case errors.Is(cause, launch.ErrUnreachable):
-			end = console.Now().Add(patience)
+			end = console.Now().Add(reconnectTimeout)
 		case console.Now().After(end):
-			return nil, fmt.Errorf("the coordinator did not come back within %s: %w", console.Duration(patience), cmp.Or(cause, err))
+			return nil, fmt.Errorf("the coordinator did not come back within %s: %w", console.Duration(reconnectTimeout), cmp.Or(cause, err))
 		}
 	}
 }

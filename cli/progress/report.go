@@ -25,11 +25,11 @@ import (
 // pipeWidth is the width of the results if they do not go to a terminal.
 const pipeWidth = 80
 
-// searchedLine matches the lines that scripts read, or that users search a log for: the winner, errors, and entries for the sweep file.
-var searchedLine = lazyregexp.New(`^best trial|^  trial \d|file: `)
+// unwrappedLine matches the lines that scripts read, or that users search a log for: the winner, errors, and entries for the sweep file.
+var unwrappedLine = lazyregexp.New(`^best trial|^  trial \d|file: `)
 
-// report prints the results as text. Remarks come first, so that the output ends with the result and the next step.
-func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) error {
+// printResults prints the results as text. Remarks come first, so that the output ends with the result and the next step.
+func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweepOutcome) error {
 	file := r.f.Spec
 	width, onTerminal := console.TerminalWidth(r.a.Stdout)
 	opt := analysis.ReportOptions{MaxWidth: cmp.Or(width, pipeWidth), Answer: end.summary, MayBe: end.MayBe, Derived: file.IsDerived(file.Objective.Name)}
@@ -45,7 +45,7 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	const fewParts = 4 // a longer comparison fills the screen
 	hasRoom := len(winners) <= 1 && (end.summary == nil || len(end.summary.Parts) <= fewParts)
 	if end.BestLine != nil && hasRoom {
-		opt.Output = append(opt.Output, analysis.Line{Label: "printed", Text: end.excerpt(file.Objective.Name, width-len(tabular.Labeled("", "")))})
+		opt.Output = append(opt.Output, analysis.Line{Label: "printed", Text: end.bestLineExcerpt(file.Objective.Name, width-len(tabular.Labeled("", "")))})
 	}
 	opt.Output = append(opt.Output, r.a.DescribeOutput(ctx, cl, &end.SweepStatus, file, winners)...)
 	var text bytes.Buffer
@@ -54,11 +54,11 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	}
 
 	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnGPUFault }) {
-		delete(r.warned, warningKey(w)) // the GPU needs repair, and the results show no trace of it
+		delete(r.printedWarnings, warningKey(w)) // the GPU needs repair, and the results show no trace of it
 	}
-	r.advise(end.AllWarnings)
-	r.warn(end.warnings(file))
-	r.a.suggestWarm(ctx, cl, end.Progress, r.f)
+	r.printUrgentAdvice(end.AllWarnings)
+	r.printNewWarnings(end.warnings(file))
+	r.a.suggestPreloadedImports(ctx, cl, end.Progress, r.f)
 	if end.Reused > 0 {
 		r.a.Note("%s reused the results of identical trials in other sweeps", console.TrialCount(end.Reused))
 	}
@@ -71,7 +71,7 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	r.a.Note("")
 	lines := strings.Split(text.String(), "\n")
 	for i, line := range lines {
-		if onTerminal || !searchedLine().MatchString(line) {
+		if onTerminal || !unwrappedLine().MatchString(line) {
 			lines[i] = console.Wrap(line, opt.MaxWidth)
 		}
 	}
@@ -81,7 +81,7 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	if end.Reason != "" {
 		r.a.Note("%s: %s", end.State, end.Reason)
 	}
-	for _, w := range end.doubts() { // they may have been printed hours ago
+	for _, w := range end.resultWarnings() { // they may have been printed hours ago
 		r.a.Note("warning: %s", w.Message())
 	}
 	if step := end.nextStep(file); step != "" {
@@ -92,8 +92,8 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 
 var printedNumber = lazyregexp.New(`-?\d*\.?\d+(?:[eE][-+]?\d+)?`)
 
-// excerpt returns the part of the best trial's printed line that fits into a width, if that part has its result. A width below 1 is no limit.
-func (e *ending) excerpt(objective string, width int) string {
+// bestLineExcerpt returns the part of the best trial's printed line that fits into a width, if that part has its result. A width below 1 is no limit.
+func (e *sweepOutcome) bestLineExcerpt(objective string, width int) string {
 	line := e.BestLine.Line
 	i := slices.IndexFunc(e.rows, func(r results.Row) bool { return r.Index == e.BestLine.Trial })
 	if width < 1 || i < 0 || tabular.Width(line) <= width {
@@ -117,7 +117,7 @@ func (e *ending) excerpt(objective string, width int) string {
 }
 
 // ranking returns the ranking of the sweep's trials.
-func (e *ending) ranking(file *spec.Spec) analysis.Ranking {
+func (e *sweepOutcome) ranking(file *spec.Spec) analysis.Ranking {
 	if e.summary != nil {
 		return e.summary.Ranking()
 	}
@@ -128,8 +128,8 @@ func (e *ending) ranking(file *spec.Spec) analysis.Ranking {
 	return ranking
 }
 
-// check returns the check that the ranking needs, or nil.
-func (e *ending) check(file *spec.Spec) *analysis.Check {
+// suggestedRankingCheck returns the check that the ranking needs, or nil.
+func (e *sweepOutcome) suggestedRankingCheck(file *spec.Spec) *analysis.Check {
 	if e.State != sweeps.SweepFinished || e.MayBe.WithholdWinner() {
 		return nil
 	}
@@ -139,8 +139,8 @@ func (e *ending) check(file *spec.Spec) *analysis.Check {
 	return e.ranking(file).SuggestCheck()
 }
 
-// allReplaced reports whether the search has replaced every failed trial, so that there is nothing to rerun.
-func (e *ending) allReplaced(file *spec.Spec) bool {
+// allFailuresReplaced reports whether the search has replaced every failed trial, so that there is nothing to rerun.
+func (e *sweepOutcome) allFailuresReplaced(file *spec.Spec) bool {
 	if !file.Replaces() {
 		return false
 	}
@@ -154,14 +154,14 @@ func (e *ending) allReplaced(file *spec.Spec) bool {
 	return !slices.ContainsFunc(e.rows, func(r results.Row) bool { return r.State == sweeps.TrialFailed && !replaced[r.Index] })
 }
 
-// doubts returns the warnings that put the results in question, except those that follow from the user's own choices.
-func (e *ending) doubts() sweeps.Warnings {
+// resultWarnings returns the warnings that put the results in question, except those that follow from the user's own choices.
+func (e *sweepOutcome) resultWarnings() sweeps.Warnings {
 	return Warnings(&e.SweepStatus).AtLeast(sweeps.LevelResults).Without(sweeps.WarnContinued).Without(sweeps.WarnBetterEarlier)
 }
 
-// fix returns the remedy for the first doubt, which matters more than adding trials; empty for none.
-func (e *ending) fix() string {
-	for _, w := range e.doubts() {
+// firstWarningFix returns the remedy for the first doubt, which matters more than adding trials; empty for none.
+func (e *sweepOutcome) firstWarningFix() string {
+	for _, w := range e.resultWarnings() {
 		if strings.Contains(w.Fix, "\n") {
 			return fmt.Sprintf("follow the hints of that warning, which `swath status %s` repeats", command.Quoted(e.Name))
 		} else if w.Fix != "" {
@@ -172,7 +172,7 @@ func (e *ending) fix() string {
 }
 
 // nextStep returns the most useful thing to do next; empty if there is none.
-func (e *ending) nextStep(file *spec.Spec) string {
+func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 	name := command.Quoted(e.Name)
 	runs := file.Trainer != spec.Imported
 	failed := slices.ContainsFunc(e.rows, func(r results.Row) bool {
@@ -181,9 +181,9 @@ func (e *ending) nextStep(file *spec.Spec) string {
 	})
 	preempted := slices.ContainsFunc(e.rows, func(r results.Row) bool { return r.State == sweeps.TrialFailed && r.Class == sweeps.ClassPreempted })
 	canRunAgain := (e.File == "-" || sweepfile.PathOf(e.Sweep) != "") && file.Task().SavedFunction() == ""
-	check := e.check(file)
+	check := e.suggestedRankingCheck(file)
 	mostSucceeded := 2*e.Counts.Finished > int64(len(e.rows))
-	checkComesFirst := check != nil && mostSucceeded && len(results.Failures(e.rows, e.began)) == 0
+	checkComesFirst := check != nil && mostSucceeded && len(results.Failures(e.rows, e.commandStart)) == 0
 	switch {
 	case file.OutOfTime(e.Sweep):
 		return "to continue the sweep, raise `time_limit` or --time-limit"
@@ -191,15 +191,15 @@ func (e *ending) nextStep(file *spec.Spec) string {
 		return fmt.Sprintf("continue with `swath resume %s`", name)
 	case runs && failed && !preempted && e.Counts.Finished == 0 && canRunAgain:
 		return "after fixing the script or the sweep file, run the file again" // unlike a rerun, that uses the edits
-	case runs && e.fix() != "":
-		return e.fix()
-	case runs && failed && !checkComesFirst && !e.allReplaced(file):
+	case runs && e.firstWarningFix() != "":
+		return e.firstWarningFix()
+	case runs && failed && !checkComesFirst && !e.allFailuresReplaced(file):
 		return fmt.Sprintf("after fixing the cause, run `swath rerun %s --failed`", name)
 	case len(e.rows) == 0:
 		return ""
 	case check != nil:
 		return fmt.Sprintf("`swath extend %s --best %d --seeds %d` checks the ranking (%s)", name, check.Best, check.Seeds, console.TrialCount(int64(check.Trials)))
-	case file.Front() != nil && !e.noValue:
+	case file.Front() != nil && !e.lacksObjective:
 		return fmt.Sprintf("list the whole front with `swath results %s --pareto`", name)
 	}
 	return fmt.Sprintf("explore the results with `swath ui %s`", name)

@@ -21,14 +21,14 @@ func TestEachWarningIsPrintedOnce(t *testing.T) {
 	p := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s"}}}
 	for _, trial := range []int64{0, 0, 1} {
 		p.AllWarnings = sweeps.Remark("it failed; hint: fix it").Warnings(trial)
-		r.announce(p)
+		r.printNewMessages(p)
 	}
 	if want := "warning: trial 0: it failed\nhint: fix it\n"; stderr.String() != want {
 		t.Errorf("printed %q, want %q", &stderr, want)
 	}
 }
 
-func TestExitCodeOfAnEnding(t *testing.T) {
+func TestExitCodeOfAnOutcome(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		state   sweeps.SweepState
@@ -46,8 +46,8 @@ func TestExitCodeOfAnEnding(t *testing.T) {
 		{"a paused run", sweeps.SweepPaused, sweeps.Counts{}, false, Options{LeavePaused: true}, false},
 		{"a paused watch", sweeps.SweepPaused, sweeps.Counts{}, false, Options{LeavePaused: true, FailPaused: true}, true},
 	} {
-		e := ending{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{State: c.state, Counts: c.counts}}}, noValue: c.noValue}
-		if got := e.failed(testFile(t, "").Spec, c.opt); got != c.want {
+		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{State: c.state, Counts: c.counts}}}, lacksObjective: c.noValue}
+		if got := e.isFailure(testFile(t, "").Spec, c.opt); got != c.want {
 			t.Errorf("%s: failed is %t", c.name, got)
 		}
 	}
@@ -66,7 +66,7 @@ func TestNextStep(t *testing.T) {
 		{sweeps.SweepPaused, []results.Row{bad}, "continue with `swath resume s`"},
 		{sweeps.SweepCancelled, nil, ""},
 	} {
-		e := ending{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: c.state}}}, rows: c.rows, noValue: c.rows == nil}
+		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: c.state}}}, rows: c.rows, lacksObjective: c.rows == nil}
 		e.summary = analysis.Conclude(testFile(t, "").Spec, c.rows)
 		if got := e.nextStep(testFile(t, "").Spec); got != c.want {
 			t.Errorf("the next step is %q, want %q", got, c.want)
@@ -105,15 +105,15 @@ func TestHeavyImports(t *testing.T) {
 func TestOnlyABlockedSweepSaysThatNoTrialCanStart(t *testing.T) {
 	var stderr bytes.Buffer
 	r := reporter{a: NewFollower(app.New("", nil, nil, &stderr))}
-	r.waits(sweeps.Wait{Starting: true})
-	r.waits(sweeps.Wait{Starting: true, Sentences: []string{"copying data"}})
-	r.waits(sweeps.Wait{Sentences: []string{"no worker"}})
+	r.showWaitReasons(sweeps.Wait{Starting: true})
+	r.showWaitReasons(sweeps.Wait{Starting: true, Sentences: []string{"copying data"}})
+	r.showWaitReasons(sweeps.Wait{Sentences: []string{"no worker"}})
 	if want := "preparing the next trial:\n  copying data\nno trial can start:\n  no worker\n"; stderr.String() != want {
 		t.Errorf("printed %q, want %q", &stderr, want)
 	}
-	s := stall{workerReady: make(chan struct{}), since: time.Now().Add(-time.Hour)}
+	s := stallDetector{workerReady: make(chan struct{}), since: time.Now().Add(-time.Hour)}
 	running := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{State: sweeps.SweepRunning}}}
-	if wait := s.why(t.Context(), nil, running); wait.Sentences != nil {
+	if wait := s.explainWait(t.Context(), nil, running); wait.Sentences != nil {
 		t.Errorf("while its own worker starts, the run waits for %q", wait.Sentences)
 	}
 }
@@ -128,7 +128,7 @@ func TestAWinnerWithOneSeedNeedsMore(t *testing.T) {
 		return results.Row{Index: index, State: sweeps.TrialFinished, Params: sweeps.Params{"x": x, "seed": index}, Metrics: values, Best: values}
 	}
 	for single, want := range map[float64]string{1: "--best 2 --seeds 5` checks the ranking (7 trials)", 9: "swath ui"} {
-		e := ending{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: sweeps.SweepFinished, Next: 3}}}}
+		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: sweeps.SweepFinished, Next: 3}}}}
 		e.rows = []results.Row{row(0, 1, single), row(1, 2, 4), row(2, 2, 5)}
 		e.summary = analysis.Conclude(file, e.rows)
 		if got := e.nextStep(file); !strings.Contains(got, want) {

@@ -9,33 +9,33 @@ import (
 	"swath/sweeps"
 )
 
-// stall finds out why none of a sweep's trials runs.
-type stall struct {
-	since       time.Time // when the sweep was first seen idle; zero while trials run
-	asked       time.Time
-	workerReady <-chan struct{} // see Options
+// stallDetector finds out why none of a sweep's trials runs.
+type stallDetector struct {
+	since         time.Time // when the sweep was first seen idle; zero while trials run
+	lastQueryTime time.Time
+	workerReady   <-chan struct{} // see Options
 }
 
 const (
-	stallPatience = 4 * time.Second // a shorter wait is not worth a message
-	stallInterval = 30 * time.Second
+	stallThreshold = 4 * time.Second // a shorter wait is not worth a message
+	stallInterval  = 30 * time.Second
 )
 
-// why returns the coordinator's explanation of the wait. It is empty while trials run, and between two requests. If nothing blocks the
+// explainWait returns the coordinator's explanation of the wait. It is empty while trials run, and between two requests. If nothing blocks the
 // sweep, it has only the preparations of workers.
-func (s *stall) why(ctx context.Context, cl *home.Client, p *sweeps.Progress) sweeps.Wait {
+func (s *stallDetector) explainWait(ctx context.Context, cl *home.Client, p *sweeps.Progress) sweeps.Wait {
 	at := console.Now()
 	switch {
 	case p.State != sweeps.SweepRunning || p.Begun > 0 || s.awaitsOwnWorker():
-		s.since, s.asked = time.Time{}, time.Time{}
+		s.since, s.lastQueryTime = time.Time{}, time.Time{}
 		return sweeps.Wait{}
 	case s.since.IsZero():
 		s.since = at
 	}
-	if at.Sub(s.since) < stallPatience || at.Sub(s.asked) < stallInterval {
+	if at.Sub(s.since) < stallThreshold || at.Sub(s.lastQueryTime) < stallInterval {
 		return sweeps.Wait{}
 	}
-	s.asked = at
+	s.lastQueryTime = at
 	wait, err := cl.ExplainNext(ctx, string(p.ID))
 	if err != nil {
 		return sweeps.Wait{} // the answer only helps to understand the wait
@@ -47,7 +47,7 @@ func (s *stall) why(ctx context.Context, cl *home.Client, p *sweeps.Progress) sw
 }
 
 // awaitsOwnWorker reports whether the worker of this process is still starting, which the coordinator cannot know.
-func (s *stall) awaitsOwnWorker() bool {
+func (s *stallDetector) awaitsOwnWorker() bool {
 	select {
 	case <-s.workerReady:
 		return false

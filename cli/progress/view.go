@@ -21,35 +21,35 @@ type view interface {
 	update(p *sweeps.Progress) error
 	// refresh is called every second in which nothing changed.
 	refresh(p *sweeps.Progress) error
-	// waits reports why no trial runs.
-	waits(wait sweeps.Wait)
-	// judge looks up the best trial with the current version of the file: before the first update, and after an edit.
-	judge(ctx context.Context, cl *home.Client, id sweeps.SweepID)
+	// showWaitReasons reports why no trial runs.
+	showWaitReasons(wait sweeps.Wait)
+	// reloadBestTrial looks up the best trial with the current version of the file: before the first update, and after an edit.
+	reloadBestTrial(ctx context.Context, cl *home.Client, id sweeps.SweepID)
 	// catchUp handles the trials that ended before the first update.
 	catchUp(ctx context.Context, cl *home.Client, id sweeps.SweepID) error
 	// close ends the updates.
 	close()
-	// report prints the results.
-	report(ctx context.Context, cl *home.Client, end *ending) error
+	// printResults prints the results.
+	printResults(ctx context.Context, cl *home.Client, end *sweepOutcome) error
 }
 
-// ending is a sweep that has ended or is paused, with its results.
-type ending struct {
+// sweepOutcome is a sweep that has ended or is paused, with its results.
+type sweepOutcome struct {
 	*sweeps.Progress
-	data    *results.Dataset
-	rows    []results.Row
-	summary *analysis.Conclusion // nil if there are too many trials
-	began   time.Time            // when the command started
-	noValue bool                 // see LacksObjective
+	data           *results.Dataset
+	rows           []results.Row
+	summary        *analysis.Conclusion // nil if there are too many trials
+	commandStart   time.Time            // when the command started
+	lacksObjective bool                 // see LacksObjective
 }
 
 func (a *Follower) newView(f *sweepfile.File, opt Options, times TrialTimes) view {
-	r := reporter{a: a, f: f, pace: times}
+	r := reporter{a: a, f: f, trialTimes: times}
 	if a.Command != "run" && a.Command != "watch" { // these report on the whole sweep, and the others add to it
 		r.errors.since = a.Began
 	}
 	if opt.AsJSON {
-		return &jsonView{reporter: r, page: opt.Page, printedAttempt: map[int64]int{}}
+		return &jsonView{reporter: r, dashboardURL: opt.Page, printedAttempt: map[int64]int{}}
 	}
 	if out, is := a.Stderr.(*console.Output); is && console.CanRedraw(out) {
 		return &liveView{reporter: r, out: out}
@@ -59,39 +59,39 @@ func (a *Follower) newView(f *sweepfile.File, opt Options, times TrialTimes) vie
 
 // reporter is the state that all views share.
 type reporter struct {
-	a    *Follower
-	f    *sweepfile.File
-	pace TrialTimes
-	best BestTrial
+	a          *Follower
+	f          *sweepfile.File
+	trialTimes TrialTimes
+	best       BestTrial
 	// refreshBest updates best before it is shown; nil until judge is called.
 	refreshBest func()
-	// timeCurves likewise updates pace before an estimate.
-	timeCurves func(st *sweeps.SweepStatus, at time.Time)
+	// fetchCurveTimings likewise updates pace before an estimate.
+	fetchCurveTimings func(st *sweeps.SweepStatus, at time.Time)
 
 	// What has been printed, so that nothing is printed twice.
-	warned  map[string]bool      // by warningKey
-	advised []sweeps.WarningKind // the notes that were printed
-	source  *sweeps.MetricSource
-	waiting string
-	errors  errorLog
+	printedWarnings   map[string]bool      // by warningKey
+	printedAdvice     []sweeps.WarningKind // the notes that were printed
+	source            *sweeps.MetricSource
+	printedWaitReason string
+	errors            errorLog
 }
 
-func (r *reporter) judge(ctx context.Context, cl *home.Client, id sweeps.SweepID) {
+func (r *reporter) reloadBestTrial(ctx context.Context, cl *home.Client, id sweeps.SweepID) {
 	r.best = BestTrialOf(ctx, cl, id, r.f.Spec)
 	r.refreshBest = func() { r.best.refresh(ctx, cl, id) }
-	r.timeCurves = func(st *sweeps.SweepStatus, at time.Time) { r.pace.TimeCurves(ctx, cl, st, r.f, at) }
-	r.errors.query = func(where string) []results.Row { return matching(ctx, cl, id, where, r.a.Began) }
+	r.fetchCurveTimings = func(st *sweeps.SweepStatus, at time.Time) { r.trialTimes.TimeCurves(ctx, cl, st, r.f, at) }
+	r.errors.query = func(where string) []results.Row { return queryFailedRows(ctx, cl, id, where, r.a.Began) }
 }
 
 func (r *reporter) catchUp(context.Context, *home.Client, sweeps.SweepID) error { return nil } // judge has counted them
 
-func (r *reporter) waits(wait sweeps.Wait) {
+func (r *reporter) showWaitReasons(wait sweeps.Wait) {
 	heading := "no trial can start"
 	if wait.Starting {
 		heading = "preparing the next trial"
 	}
-	if text := strings.Join(wait.Sentences, "\n  "); text != "" && text != r.waiting {
-		r.waiting = text
+	if text := strings.Join(wait.Sentences, "\n  "); text != "" && text != r.printedWaitReason {
+		r.printedWaitReason = text
 		r.a.Note("%s:\n  %s", heading, text)
 	}
 }
@@ -106,23 +106,23 @@ func (r *reporter) bestSoFar() *BestTrial {
 
 // eta estimates the sweep's remaining time.
 func (r *reporter) eta(p *sweeps.Progress, at time.Time) (ETA, bool) {
-	if r.timeCurves != nil {
-		r.timeCurves(&p.SweepStatus, at)
+	if r.fetchCurveTimings != nil {
+		r.fetchCurveTimings(&p.SweepStatus, at)
 	}
-	return r.pace.ETA(&p.SweepStatus, r.f, at)
+	return r.trialTimes.ETA(&p.SweepStatus, r.f, at)
 }
 
-// learn updates the trial times and the best trial with the trials that ended since the last message.
-func (r *reporter) learn(p *sweeps.Progress) {
+// consumeEndedTrials updates the trial times and the best trial with the trials that ended since the last message.
+func (r *reporter) consumeEndedTrials(p *sweeps.Progress) {
 	for _, t := range p.Ended {
-		r.pace.add(t)
-		r.best.add(t)
+		r.trialTimes.add(t)
+		r.best.addEndedTrial(t)
 	}
 	p.Ended = nil // refresh may show the same message again
 }
 
-// headline formats a sweep's progress as one line.
-func (r *reporter) headline(p *sweeps.Progress, at time.Time) string {
+// progressLine formats a sweep's progress as one line.
+func (r *reporter) progressLine(p *sweeps.Progress, at time.Time) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s trials", console.EndedOfTotal(&p.SweepStatus))
 	if n := p.Begun; n > 0 {
@@ -150,36 +150,36 @@ func (r *reporter) headline(p *sweeps.Progress, at time.Time) string {
 // logView prints a line of progress at intervals.
 type logView struct {
 	reporter
-	printed time.Time
-	counts  sweeps.Counts     // in the last line
-	changed time.Time         // when a line last had other counts
-	state   sweeps.SweepState // in the last update
+	lastPrintTime  time.Time
+	counts         sweeps.Counts     // in the last line
+	lastChangeTime time.Time         // when a line last had other counts
+	state          sweeps.SweepState // in the last update
 }
 
 func (v *logView) update(p *sweeps.Progress) error {
-	v.announce(p)
-	v.learn(p)
+	v.printNewMessages(p)
+	v.consumeEndedTrials(p)
 	at, before := console.Now(), v.state
 	v.state = p.State
 	if before == "" && p.Created.After(v.a.Began) {
-		v.printed = at // the plan has just been printed
+		v.lastPrintTime = at // the plan has just been printed
 	}
 	paused := p.State == sweeps.SweepPaused
 	wasPaused := before == sweeps.SweepPaused
-	isDue := at.Sub(v.printed) >= v.interval(p, at) || paused != wasPaused
+	isDue := at.Sub(v.lastPrintTime) >= v.interval(p, at) || paused != wasPaused
 	if p.State.Terminal() || !isDue {
 		return nil
 	}
-	v.printed = at
-	if p.Counts != v.counts || v.changed.IsZero() {
-		v.counts, v.changed = p.Counts, at
+	v.lastPrintTime = at
+	if p.Counts != v.counts || v.lastChangeTime.IsZero() {
+		v.counts, v.lastChangeTime = p.Counts, at
 	}
-	line := v.headline(p, at)
+	line := v.progressLine(p, at)
 	if best := v.bestSoFar().String(); best != "" && !p.MayBe.WithholdWinner() {
 		line += ", best " + best
 	}
 	if i := slices.IndexFunc(p.Running, func(t *sweeps.Trial) bool { return len(t.Metrics) > 0 }); i >= 0 && p.Begun == 1 {
-		line += fmt.Sprintf("; trial %d is at %s", p.Running[i].Index, shownMetric(p.Running[i], v.f.Spec))
+		line += fmt.Sprintf("; trial %d is at %s", p.Running[i].Index, formatLastValue(p.Running[i], v.f.Spec))
 	}
 	if paused {
 		line += ", paused: " + p.Reason
@@ -191,10 +191,10 @@ func (v *logView) update(p *sweeps.Progress) error {
 // interval returns the time between two lines. It grows while no trial ends, so that hours of training do not bury the warnings.
 func (v *logView) interval(p *sweeps.Progress, at time.Time) time.Duration {
 	const longest = 5 * time.Minute
-	if p.Counts != v.counts || v.changed.IsZero() {
+	if p.Counts != v.counts || v.lastChangeTime.IsZero() {
 		return console.LogInterval
 	}
-	return min(max(at.Sub(v.changed)/5, console.LogInterval), longest)
+	return min(max(at.Sub(v.lastChangeTime)/5, console.LogInterval), longest)
 }
 
 func (v *logView) refresh(p *sweeps.Progress) error { return v.update(p) }

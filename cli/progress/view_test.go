@@ -21,12 +21,12 @@ func TestLogOfALongTrial(t *testing.T) {
 		t.Fatalf("printed %q (%v), want the running trial's last value", &stderr, err)
 	}
 	for quiet, want := range map[time.Duration]time.Duration{time.Second: 10 * time.Second, 5 * time.Minute: time.Minute, time.Hour: 5 * time.Minute} {
-		if got := v.interval(p, v.printed.Add(quiet)); got != want {
+		if got := v.interval(p, v.lastPrintTime.Add(quiet)); got != want {
 			t.Errorf("after %s without an ended trial, the interval is %s, want %s", quiet, got, want)
 		}
 	}
 	p.Counts.Finished++
-	if got := v.interval(p, v.printed.Add(time.Hour)); got != 10*time.Second {
+	if got := v.interval(p, v.lastPrintTime.Add(time.Hour)); got != 10*time.Second {
 		t.Errorf("after a trial ended, the interval is %s", got)
 	}
 }

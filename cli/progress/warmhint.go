@@ -35,19 +35,19 @@ func importsHeavyPackage(dir string, task *sweeps.Task) bool {
 	return false
 }
 
-// suggestWarm suggests preloaded imports if the first trials of a Python script were slow to start.
-func (a *Follower) suggestWarm(ctx context.Context, cl *home.Client, end *sweeps.Progress, f *sweepfile.File) {
+// suggestPreloadedImports suggests preloaded imports if the first trials of a Python script were slow to start.
+func (a *Follower) suggestPreloadedImports(ctx context.Context, cl *home.Client, end *sweeps.Progress, f *sweepfile.File) {
 	id, file := end.ID, f.Spec
 	needsView := file.Task().NeedsView() || end.Warnings.Has(sweeps.WarnShared) // they exclude preloaded imports
 	if runtime.GOOS != "linux" || file.Warm || needsView || file.Trainer != "" || !runsPythonScript(file.Task()) || !importsHeavyPackage(f.WorkDir, file.Task()) {
 		return
 	}
-	const some = 5
+	const sampleSize = 5
 	var indices []int64
 	began, took := map[int64]time.Time{}, time.Duration(0)
 	points, reported := map[int64][]sweeps.Point{}, map[int64]int64{}
 	// Errors are ignored: this is only advice.
-	_, _, _ = cl.QueryTrials(ctx, string(id), `state == "finished" && attempts > 0`, "index", some, func(t *sweeps.Trial) bool {
+	_, _, _ = cl.QueryTrials(ctx, string(id), `state == "finished" && attempts > 0`, "index", sampleSize, func(t *sweeps.Trial) bool {
 		indices = append(indices, t.Index)
 		began[t.Index] = t.Started
 		took += t.Duration(t.Ended)
@@ -60,7 +60,7 @@ func (a *Follower) suggestWarm(ctx context.Context, cl *home.Client, end *sweeps
 	})
 	var idle time.Duration
 	for index, series := range points {
-		idle += untilTraining(began[index], series, reported[index])
+		idle += startupTime(began[index], series, reported[index])
 	}
 	if n := time.Duration(len(indices)); n > 0 && idle/n >= time.Second && idle >= took/4 {
 		a.Note("hint: trials spend %.1f of their %.1f seconds starting up; to preload imports, add `warm: true` to the sweep file",
@@ -88,9 +88,9 @@ func runsPythonScript(task *sweeps.Task) bool {
 	return false
 }
 
-// untilTraining returns a trial's startup time: the time until its first value, minus one step. It is 0 if there is only one
+// startupTime returns a trial's startup time: the time until its first value, minus one step. It is 0 if there is only one
 // value, because the duration of a step is then unknown. The series has the first and the last of n values.
-func untilTraining(began time.Time, series []sweeps.Point, n int64) time.Duration {
+func startupTime(began time.Time, series []sweeps.Point, n int64) time.Duration {
 	if len(series) < 2 {
 		return 0
 	}

@@ -36,7 +36,7 @@ func LacksObjective(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus
 	check := func(t *sweeps.Trial) bool {
 		s, has := t.Metrics[o.Name]
 		v, _ := s.Best(o.Goal)
-		found = has && finite(v)
+		found = has && isFinite(v)
 		return !found
 	}
 	// Trial 0 usually has a value, which saves sorting a large sweep.
@@ -49,7 +49,7 @@ func LacksObjective(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus
 	return cl.Trials(ctx, string(st.ID), check) == nil && !found
 }
 
-func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
+func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
 // NoObjectiveWarning is the warning for [LacksObjective]. The client checks that, because it may have to read all trials.
 func NoObjectiveWarning(st *sweeps.SweepStatus, file *spec.Spec) sweeps.Warning {
@@ -61,10 +61,10 @@ func NoObjectiveWarning(st *sweeps.SweepStatus, file *spec.Spec) sweeps.Warning 
 }
 
 // warnings returns all warnings that apply at the end.
-func (e *ending) warnings(file *spec.Spec) sweeps.Warnings {
+func (e *sweepOutcome) warnings(file *spec.Spec) sweeps.Warnings {
 	list := Warnings(&e.SweepStatus)
 	list = append(list, e.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnFilesChanged })...)
-	if e.noValue {
+	if e.lacksObjective {
 		list.Add(NoObjectiveWarning(&e.SweepStatus, file))
 	}
 	return list
@@ -80,14 +80,14 @@ func warningKey(w sweeps.Warning) string {
 	return string(w.Kind) + " " + w.Problem
 }
 
-// warn prints the warnings that have not been printed yet.
-func (r *reporter) warn(list sweeps.Warnings) {
-	if r.warned == nil {
-		r.warned = map[string]bool{}
+// printNewWarnings prints the warnings that have not been printed yet.
+func (r *reporter) printNewWarnings(list sweeps.Warnings) {
+	if r.printedWarnings == nil {
+		r.printedWarnings = map[string]bool{}
 	}
 	for _, w := range list {
-		if key := warningKey(w); !r.warned[key] {
-			r.warned[key] = true
+		if key := warningKey(w); !r.printedWarnings[key] {
+			r.printedWarnings[key] = true
 			r.a.Warning("", w)
 		}
 	}

@@ -20,8 +20,8 @@ import (
 	"swath/worker"
 )
 
-// mostOutputs limits the winners whose outputs are described.
-const mostOutputs = 4
+// maxOutputs limits the winners whose outputs are described.
+const maxOutputs = 4
 
 // DescribeOutput returns the lines that say where the outputs of a sweep's winners are, and how to fetch them. winners may be nil for a
 // sweep with one ranking. There are no lines if the trials saved nothing, or if the coordinator does not answer: the results matter more.
@@ -34,7 +34,7 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 			lines = append(lines, analysis.Line{Label: label, Text: prefix + a.WithConnFlags(text)})
 		}
 	}
-	for _, w := range winners[:min(len(winners), mostOutputs)] {
+	for _, w := range winners[:min(len(winners), maxOutputs)] {
 		selector, prefix := "/"+sweeps.BestTrial+w.Selector(), ""
 		if len(winners) > 1 {
 			prefix = w.Label + ": "
@@ -46,7 +46,7 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 			add("files", prefix, a.describeArtifacts(ctx, cl, sw, file, found[0], name, model != nil)...)
 		}
 	}
-	if len(lines) == 0 || len(winners) > mostOutputs {
+	if len(lines) == 0 || len(winners) > maxOutputs {
 		if checkpoints, _ := cl.Checkpoints(ctx, string(sw.ID), ""); len(checkpoints) > 0 {
 			add("models", "", "`swath checkpoints "+command.Quoted(sw.Name)+"`")
 		}
@@ -78,12 +78,12 @@ func DescribeModel(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus,
 		return []string{"its checkpoint is missing from the shared directory; `swath rerun " + name + "` trains it again"}
 	}
 	k := checkpoints[0]
-	about := console.ByteSize(k.Size)
+	details := console.ByteSize(k.Size)
 	score, _ := ModelScore(file, sw.ReadFrom, k.Checkpoint)
 	if score != "" {
-		about += ", " + CheckpointStep(file, k.Step)
+		details += ", " + CheckpointStep(file, k.Step)
 	}
-	lines := []string{fmt.Sprintf("`swath checkpoints get %s --out DIR` (%s)", name, about)}
+	lines := []string{fmt.Sprintf("`swath checkpoints get %s --out DIR` (%s)", name, details)}
 	if model.Index != best.Index {
 		lines = append(lines, strings.TrimSuffix(fmt.Sprintf("of the best stored seed, trial %d: %s", model.Index, score), ": "))
 	}

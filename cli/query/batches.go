@@ -15,25 +15,25 @@ import (
 type batchWriter struct {
 	*results.Writer[results.Cursor] // for formats whose lines depend on each other, and for an answer without trials
 
-	aims  results.Objectives
-	lines func(b *columns.Batch, now time.Time, first bool) lines // nil if lines depend on each other
-	queue chan chan lines
-	begun bool
-	ended chan struct{}
+	objectives  results.Objectives
+	formatBatch func(b *columns.Batch, now time.Time, first bool) formattedBatch // nil if lines depend on each other
+	queue       chan chan formattedBatch
+	hasBatches  bool
+	done        chan struct{}
 
 	mu  sync.Mutex
 	err error // of the first batch that was not written
 }
 
-// lines are the formatted trials of a batch.
-type lines struct {
+// formattedBatch are the formatted trials of a batch.
+type formattedBatch struct {
 	text []byte
 	err  error
 }
 
-// waitingBatches bounds the batches that wait to be written. With room for several, the coordinator need not wait for
+// maxQueuedBatches bounds the batches that wait to be written. With room for several, the coordinator need not wait for
 // the output.
-const waitingBatches = 16
+const maxQueuedBatches = 16
 
 // newBatchWriter returns a writer of batches to w. aims are those of the sweeps' files.
 func newBatchWriter(w io.Writer, format results.Format, layout results.Layout, aims results.Objectives) (*batchWriter, error) {
@@ -41,60 +41,60 @@ func newBatchWriter(w io.Writer, format results.Format, layout results.Layout, a
 	if err != nil {
 		return nil, err
 	}
-	b := &batchWriter{Writer: rows, aims: aims}
+	b := &batchWriter{Writer: rows, objectives: aims}
 	if format != results.CSV && format != results.JSONL {
 		return b, nil
 	}
-	b.lines = func(batch *columns.Batch, now time.Time, first bool) lines {
+	b.formatBatch = func(batch *columns.Batch, now time.Time, first bool) formattedBatch {
 		text, err := results.Lines(format, layout, aims, batch, now, first)
-		return lines{text, err}
+		return formattedBatch{text, err}
 	}
-	b.queue, b.ended = make(chan chan lines, waitingBatches), make(chan struct{})
-	go b.write(w)
+	b.queue, b.done = make(chan chan formattedBatch, maxQueuedBatches), make(chan struct{})
+	go b.drainQueue(w)
 	return b, nil
 }
 
-// batch prints the trials of a batch. The error may be that of an earlier batch.
-func (w *batchWriter) batch(b *columns.Batch, now time.Time) error {
-	if w.lines == nil {
-		return results.WriteBatch(w.Writer, w.aims, b, now)
+// writeBatch prints the trials of a batch. The error may be that of an earlier batch.
+func (w *batchWriter) writeBatch(b *columns.Batch, now time.Time) error {
+	if w.formatBatch == nil {
+		return results.WriteBatch(w.Writer, w.objectives, b, now)
 	}
-	part, first := make(chan lines, 1), !w.begun
-	w.begun = true
+	part, first := make(chan formattedBatch, 1), !w.hasBatches
+	w.hasBatches = true
 	w.queue <- part
-	go func() { part <- w.lines(b, now, first) }()
-	return w.failed(nil)
+	go func() { part <- w.formatBatch(b, now, first) }()
+	return w.recordError(nil)
 }
 
 // Close writes what is left, and ends the output. It does not close the underlying writer.
 func (w *batchWriter) Close() error {
-	if w.lines != nil {
+	if w.formatBatch != nil {
 		close(w.queue)
-		<-w.ended
-		if err := w.failed(nil); err != nil || w.begun {
+		<-w.done
+		if err := w.recordError(nil); err != nil || w.hasBatches {
 			return err
 		}
 	}
 	return w.Writer.Close()
 }
 
-// write writes the lines of the batches in their order.
-func (w *batchWriter) write(to io.Writer) {
-	defer close(w.ended)
+// drainQueue writes the lines of the batches in their order.
+func (w *batchWriter) drainQueue(to io.Writer) {
+	defer close(w.done)
 	for part := range w.queue {
 		l := <-part
-		if l.err == nil && w.failed(nil) == nil {
+		if l.err == nil && w.recordError(nil) == nil {
 			_, l.err = to.Write(l.text)
 			if l.err != nil {
 				l.err = fmt.Errorf("writing results: %w", l.err)
 			}
 		}
-		_ = w.failed(l.err)
+		_ = w.recordError(l.err)
 	}
 }
 
-// failed records an error, and returns the first error so far.
-func (w *batchWriter) failed(err error) error {
+// recordError records an error, and returns the first error so far.
+func (w *batchWriter) recordError(err error) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.err == nil {

@@ -54,7 +54,7 @@ func TestBatchesArePrintedInOrder(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, batch := range batches[:n] {
-				if err := w.batch(batch, time.Time{}); err != nil {
+				if err := w.writeBatch(batch, time.Time{}); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -68,7 +68,7 @@ func TestBatchesArePrintedInOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, batch := range batches {
-		if err = w.batch(batch, time.Time{}); err != nil {
+		if err = w.writeBatch(batch, time.Time{}); err != nil {
 			break
 		}
 	}

@@ -30,15 +30,15 @@ func (a *Runner) FindSweeps(ctx context.Context, cl *home.Client, names []string
 	if err != nil {
 		return nil, err
 	}
-	of := &SweepSet{Sweeps: list}
+	set := &SweepSet{Sweeps: list}
 	for _, st := range list {
 		file, err := spec.Parse(st.Source, st.File)
 		if err != nil {
 			return nil, err
 		}
-		of.Files = append(of.Files, file)
+		set.Files = append(set.Files, file)
 	}
-	return of, nil
+	return set, nil
 }
 
 // SweepsNamed returns the sweeps with these names, ids or patterns of names, each once.
@@ -47,7 +47,7 @@ func SweepsNamed(ctx context.Context, cl *home.Client, names []string) (list []*
 	for _, name := range names {
 		ids := []string{name}
 		if isPattern(name) {
-			found, err := matching(ctx, cl, name)
+			found, err := sweepsMatching(ctx, cl, name)
 			if err != nil {
 				return nil, err
 			}
@@ -70,8 +70,8 @@ func SweepsNamed(ctx context.Context, cl *home.Client, names []string) (list []*
 	return list, nil
 }
 
-// matching returns the sweeps whose names match a pattern, the oldest first. There is at least one.
-func matching(ctx context.Context, cl *home.Client, pattern string) (found []*sweeps.SweepStatus, err error) {
+// sweepsMatching returns the sweeps whose names match a pattern, the oldest first. There is at least one.
+func sweepsMatching(ctx context.Context, cl *home.Client, pattern string) (found []*sweeps.SweepStatus, err error) {
 	all, err := cl.Sweeps(ctx)
 	if err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func matching(ctx context.Context, cl *home.Client, pattern string) (found []*sw
 
 // ForEachSweep calls do for each named sweep. It skips sweeps that only match a pattern if concerns returns false for
 // their state.
-func (a *Runner) ForEachSweep(ctx context.Context, names []string, concerns func(sweeps.SweepState) bool, do func(sweep string) error) error {
+func (a *Runner) ForEachSweep(ctx context.Context, names []string, appliesTo func(sweeps.SweepState) bool, do func(sweep string) error) error {
 	for _, name := range names {
 		if !isPattern(name) {
 			if err := do(name); err != nil {
@@ -105,13 +105,13 @@ func (a *Runner) ForEachSweep(ctx context.Context, names []string, concerns func
 		if err != nil {
 			return err
 		}
-		found, err := matching(ctx, cl, name)
+		found, err := sweepsMatching(ctx, cl, name)
 		cl.Close()
 		if err != nil {
 			return err
 		}
 		n := len(found)
-		found = slices.DeleteFunc(found, func(st *sweeps.SweepStatus) bool { return !concerns(st.State) })
+		found = slices.DeleteFunc(found, func(st *sweeps.SweepStatus) bool { return !appliesTo(st.State) })
 		if len(found) == 0 {
 			a.Note("none of the %d sweeps that match %s is left to %s", n, name, a.Command)
 		}
@@ -148,35 +148,35 @@ func (s *SweepSet) Question(q results.Question, show string) wire.Question {
 }
 
 // HasAtMost reports whether a query returns no more than most trials. A limit of 0 means all trials.
-func (s *SweepSet) HasAtMost(limit, most int) bool {
+func (s *SweepSet) HasAtMost(limit, maxTrials int) bool {
 	begun := int64(0)
 	for _, st := range s.Sweeps {
 		begun += st.Dispatched
 	}
-	return (limit > 0 && limit <= most) || begun <= int64(most)
+	return (limit > 0 && limit <= maxTrials) || begun <= int64(maxTrials)
 }
 
 // PrintRows prints the trials that match a query.
 func (a *Runner) PrintRows(ctx context.Context, cl *home.Client, q results.Question, w *RowWriter) error {
-	question := w.sweeps.Question(q, w.show())
+	question := w.sweeps.Question(q, w.requestedColumns())
 	question.AllMetrics, question.DifferentConfig = w.AllMetrics, w.DifferentConfig
 	names, hints, err := cl.QueryColumns(ctx, question, func(n sweeps.TrialNames, b *columns.Batch) error {
-		if err := w.begin(results.FieldsTold(n, results.ObjectivesOf(w.sweeps.Files...))); err != nil {
+		if err := w.initColumns(results.FieldsTold(n, results.ObjectivesOf(w.sweeps.Files...))); err != nil {
 			return err
 		}
-		return w.batch(b, console.Now())
+		return w.writeBatch(b, console.Now())
 	})
 	if errors.Is(err, sweeps.ErrInvalid) && w.Curve != "" { // no trial has the metric
 		w.Curve = ""
 		return a.PrintRows(ctx, cl, q, w)
 	}
 	if err == nil {
-		err = w.begin(results.FieldsTold(names, results.ObjectivesOf(w.sweeps.Files...)))
+		err = w.initColumns(results.FieldsTold(names, results.ObjectivesOf(w.sweeps.Files...)))
 	}
 	if err != nil {
 		return err
 	}
-	return w.end(hints)
+	return w.closeWithHints(hints)
 }
 
 // TrialsOf returns an iterator over the trial records of a sweep.
@@ -202,18 +202,18 @@ func (a *Runner) AskSweep(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 		return nil, err
 	}
 	found := &results.Answer{Objective: file.Objective}
-	aims, at := results.ObjectivesOf(file), console.Now()
+	objectives, at := results.ObjectivesOf(file), console.Now()
 	show := x
 	if metric != "" {
 		show += "," + results.ViewName(metric)
 	}
-	of := SweepSet{[]*sweeps.SweepStatus{st}, []*spec.Spec{file}}
-	names, hints, err := cl.QueryColumns(ctx, of.Question(q, "*, code, "+show), func(n sweeps.TrialNames, b *columns.Batch) error {
-		list, err := results.ParseColumns("index, "+show, results.FieldsTold(n, aims))
+	set := SweepSet{[]*sweeps.SweepStatus{st}, []*spec.Spec{file}}
+	names, hints, err := cl.QueryColumns(ctx, set.Question(q, "*, code, "+show), func(n sweeps.TrialNames, b *columns.Batch) error {
+		list, err := results.ParseColumns("index, "+show, results.FieldsTold(n, objectives))
 		if err != nil {
 			return err
 		}
-		return results.EachRow(aims, b, at, func(c results.Cursor) bool {
+		return results.EachRow(objectives, b, at, func(c results.Cursor) bool {
 			row := c.Row()
 			for i, column := range list[1:] {
 				param, isParam := column.Param()
@@ -230,7 +230,7 @@ func (a *Runner) AskSweep(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 			return true
 		})
 	})
-	found.Fields, found.Hints = results.FieldsTold(names, aims), hints
+	found.Fields, found.Hints = results.FieldsTold(names, objectives), hints
 	return found, err
 }
 

@@ -33,12 +33,12 @@ type RowWriter struct {
 }
 
 // NewRowWriter returns a writer of the trials of a set of sweeps. columns is the value of --columns.
-func (a *Runner) NewRowWriter(out io.Writer, of *SweepSet, format results.Format, columns string, layout results.Layout) *RowWriter {
-	return &RowWriter{runner: a, out: out, sweeps: of, format: format, columns: columns, layout: layout}
+func (a *Runner) NewRowWriter(out io.Writer, set *SweepSet, format results.Format, columns string, layout results.Layout) *RowWriter {
+	return &RowWriter{runner: a, out: out, sweeps: set, format: format, columns: columns, layout: layout}
 }
 
-// begin chooses the columns, once the names are known. Later calls do nothing.
-func (w *RowWriter) begin(fields results.Fields) (err error) {
+// initColumns chooses the columns, once the names are known. Later calls do nothing.
+func (w *RowWriter) initColumns(fields results.Fields) (err error) {
 	if w.batchWriter != nil {
 		return nil
 	}
@@ -63,8 +63,8 @@ func (w *RowWriter) begin(fields results.Fields) (err error) {
 	return err
 }
 
-// show returns the columns to request from the coordinator.
-func (w *RowWriter) show() string {
+// requestedColumns returns the columns to request from the coordinator.
+func (w *RowWriter) requestedColumns() string {
 	show := w.columns
 	if w.Curve != "" {
 		show = "*, " + results.CurveName(w.Curve)
@@ -75,8 +75,8 @@ func (w *RowWriter) show() string {
 	return show
 }
 
-// end prints the hints of the question and of the columns, and ends the output.
-func (w *RowWriter) end(hints []string) error {
+// closeWithHints prints the hints of the question and of the columns, and ends the output.
+func (w *RowWriter) closeWithHints(hints []string) error {
 	w.runner.PrintHints(append(w.hints, hints...))
 	return w.Close()
 }

@@ -12,14 +12,14 @@ import (
 	"swath/sweeps/spec"
 )
 
-// mostConcluded limits the size of sweeps that get a summary. More trials take seconds.
-const mostConcluded = 20_000
+// maxSummarizedTrials limits the size of sweeps that get a summary. More trials take seconds.
+const maxSummarizedTrials = 20_000
 
 // Conclude summarizes a sweep's trials so far, or those that match where. It returns nil if they cannot be read,
 // because the summary is optional for every caller.
 func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, where string) *analysis.Conclusion {
 	file, err := spec.Parse(st.Source, st.File)
-	if err != nil || st.Dispatched > mostConcluded || st.MayBe.WithholdWinner() {
+	if err != nil || st.Dispatched > maxSummarizedTrials || st.MayBe.WithholdWinner() {
 		return nil // another version wrote it, it is large, or its objective is ambiguous
 	}
 	ask := func(metric string) []results.Row {
@@ -29,19 +29,19 @@ func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 		}
 		return found.Rows
 	}
-	answer := analysis.Conclude(file, ask(""))
-	if early := answer.Early(); early != "" {
+	summary := analysis.Conclude(file, ask(""))
+	if early := summary.Early(); early != "" {
 		values := map[int64]float64{}
 		for _, r := range ask(early) {
 			if v, has := r.Metrics[early]; has {
 				values[r.Index] = v
 			}
 		}
-		answer.Compare(values)
+		summary.Compare(values)
 	}
-	answer.Catalog, _ = cl.Catalog(ctx, st.ID) // the other metrics are optional too
-	_ = answer.AddOthers(SelectedValues(ctx, cl, st.ID))
-	return answer
+	summary.Catalog, _ = cl.Catalog(ctx, st.ID) // the other metrics are optional too
+	_ = summary.AddOthers(SelectedValues(ctx, cl, st.ID))
+	return summary
 }
 
 // SelectedValues returns the reader that [analysis.Conclusion.AddOthers] needs.

@@ -33,7 +33,7 @@ the worker that is listed.`,
   swath artifacts get quickstart/3 --out images
   swath artifacts get quickstart 'samples-*.png' --out images`,
 		Args: app.ExactArgs(1, "one sweep or one trial"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.artifacts(cmd.Context(), args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.listArtifacts(cmd.Context(), args[0]) },
 	}
 	a.AddJSONFlag(cmd.Flags(), "print each file as a line of JSON")
 	cmd.AddCommand(a.artifactsGetCommand())
@@ -53,7 +53,7 @@ func findArtifacts(ctx context.Context, cl *home.Client, name string) (list []wi
 	return ofTrial, false, trialErr
 }
 
-func (a *commands) artifacts(ctx context.Context, name string) error {
+func (a *commands) listArtifacts(ctx context.Context, name string) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -145,8 +145,8 @@ downloaded.`,
 	return cmd
 }
 
-// named reports whether a name or a pattern matches an artifact. An empty pattern matches all.
-func named(artifact, pattern string) bool {
+// matchesArtifactName reports whether a name or a pattern matches an artifact. An empty pattern matches all.
+func matchesArtifactName(artifact, pattern string) bool {
 	whole, _ := path.Match(pattern, artifact)
 	base, _ := path.Match(pattern, path.Base(artifact))
 	return pattern == "" || artifact == pattern || whole || base
@@ -166,7 +166,7 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 	var wanted, missing []wire.ListedArtifact
 	for _, x := range list {
 		switch {
-		case !named(x.Name, pattern):
+		case !matchesArtifactName(x.Name, pattern):
 		case x.IsReplaced() && pattern != "" && !strings.Contains(pattern, "/"): // model.pt means the current one
 		case x.Kept || local.find(ctx, cl, x.Artifact) != "":
 			wanted = append(wanted, x)
@@ -203,11 +203,11 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 		if !x.Kept || x.Size >= minLocalCopy {
 			source = local.find(ctx, cl, x.Artifact)
 		}
-		there, err := root.Stat(to)
+		existing, err := root.Stat(to)
 		switch {
-		case err == nil && isFile(source, there):
+		case err == nil && isSameFile(source, existing):
 			// An earlier release fetched it as a hard link. Replacing that with a copy loses nothing.
-		case err == nil && there.Size() == x.Size && there.ModTime().Equal(x.Saved):
+		case err == nil && existing.Size() == x.Size && existing.ModTime().Equal(x.Saved):
 			continue // an earlier command fetched it
 		case err == nil && !opt.force:
 			return fmt.Errorf("%s already exists with different contents\nhint: choose another directory with --out, or replace the file with --force", filepath.Join(opt.out, to))
@@ -282,15 +282,15 @@ func (l *localArtifacts) errMissing(ctx context.Context, cl *home.Client, missin
 		sweeps.ErrNotFound, x.Name, console.ByteSize(x.Size), others, x.Worker, l.sweepName(ctx, cl, x.Ref.Sweep), x.Ref.Index)
 }
 
-// isFile reports whether info describes the file at path.
-func isFile(path string, info fs.FileInfo) bool {
+// isSameFile reports whether info describes the file at path.
+func isSameFile(path string, info fs.FileInfo) bool {
 	other, err := os.Stat(path)
 	return err == nil && os.SameFile(info, other)
 }
 
-// copyFile writes the content of a file to dst. On Linux, the standard library uses copy_file_range between two files, which
+// copyIntoCancellable writes the content of a file to dst. On Linux, the standard library uses copy_file_range between two files, which
 // shares their blocks on file systems with copy-on-write, such as XFS and Btrfs.
-func copyFile(ctx context.Context, dst *os.File, path string) error {
+func copyIntoCancellable(ctx context.Context, dst *os.File, path string) error {
 	const portion = 256 << 20 // so that Ctrl-C does not have to wait for the whole of a large model
 	f, err := os.Open(path)
 	if err != nil {
@@ -321,7 +321,7 @@ func fetchArtifact(ctx context.Context, cl *home.Client, x sweeps.Artifact, sour
 		return console.WithoutPath(err)
 	}
 	if source != "" {
-		err = copyFile(ctx, f, source)
+		err = copyIntoCancellable(ctx, f, source)
 	} else {
 		err = cl.ReadArtifact(ctx, x, f)
 	}

@@ -71,12 +71,12 @@ type jsonBest struct {
 	// Fresh is the unbiased result of a settled winner. Mean, CI and Count are from the seeds that selected it.
 	Fresh *analysis.FreshResult `json:"fresh,omitempty"`
 
-	setting *analysis.Configuration
-	label   string // of the part
+	configuration *analysis.Configuration
+	label         string // of the part
 }
 
-// estimate returns the result that the summary states, and a remark on the trials behind it.
-func (b *jsonBest) estimate() (result, basis string) {
+// formatResult returns the result that the summary states, and a remark on the trials behind it.
+func (b *jsonBest) formatResult() (result, basis string) {
 	if f := b.Fresh; f != nil {
 		return analysis.MeanText(float64(f.Mean), float64(f.CI)), " (" + f.Basis() + ")"
 	}
@@ -103,7 +103,7 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 	if err != nil {
 		return err
 	}
-	a.warnAbout(st, "")
+	a.printResultWarnings(st, "")
 	list, err := bestConfigurations(st, file, analysis.Rank(file, found.Rows), opt.selector)
 	if errors.Is(err, sweeps.ErrNotFound) {
 		return &app.KindError{Kind: kindNoWinner, Err: err}
@@ -120,7 +120,7 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 	program := sweepfile.ProgramOf(ctx, cl, st, file)
 	for i, best := range list {
 		best.Params = program.Typed(best.Params)
-		if s := best.setting; s.Count < len(s.Trials) && s.Lost() != "" {
+		if s := best.configuration; s.Count < len(s.Trials) && s.Lost() != "" {
 			a.Warn("the mean of trial %d's configuration has only %s trials (%s), so it may be too good\nhint: `swath status %s` has the details",
 				best.Trial, s.Of(), s.Lost(), command.Quoted(st.Name))
 		}
@@ -191,7 +191,7 @@ func (a *commands) printConfiguration(best jsonBest, format string, follows bool
 	if err != nil {
 		return err
 	}
-	result, basis := best.estimate()
+	result, basis := best.formatResult()
 	values := []string{best.Metric + " " + result}
 	for _, name := range slices.Sorted(maps.Keys(best.Goals)) {
 		if name != best.Metric {

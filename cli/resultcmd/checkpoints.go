@@ -32,7 +32,7 @@ A checkpoint that could not be uploaded stays on its worker. The list ends with 
   swath checkpoints get quickstart/best --out model`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.checkpoints(cmd.Context(), args[0], onlyUnsent)
+			return a.listCheckpoints(cmd.Context(), args[0], onlyUnsent)
 		},
 	}
 	a.AddJSONFlag(cmd.Flags(), "print each checkpoint as a line of JSON")
@@ -41,7 +41,7 @@ A checkpoint that could not be uploaded stays on its worker. The list ends with 
 	return cmd
 }
 
-func (a *commands) checkpoints(ctx context.Context, sweep string, onlyUnsent bool) error {
+func (a *commands) listCheckpoints(ctx context.Context, sweep string, onlyUnsent bool) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -73,19 +73,19 @@ func (a *commands) checkpoints(ctx context.Context, sweep string, onlyUnsent boo
 			"and with `checkpoints: {keep_last: 1}` what every trial saves", sweep)
 		return nil
 	case onlyUnsent || len(list) == 0:
-		return a.printUnsent(unsent)
+		return a.printUnsentCheckpoints(unsent)
 	}
 	if err := a.printCheckpoints(list); err != nil || len(unsent) == 0 {
 		return err
 	}
 	fmt.Fprintln(a.Stdout)
-	return a.printUnsent(unsent)
+	return a.printUnsentCheckpoints(unsent)
 }
 
 const missingHint = "put the files back from a copy of that directory, or rerun the trials; check whether the cluster purges old files there"
 
-// printUnsent prints the checkpoints that are only on workers. A path is never shortened, so this is no table.
-func (a *commands) printUnsent(list []sweeps.Unsent) error {
+// printUnsentCheckpoints prints the checkpoints that are only on workers. A path is never shortened, so this is no table.
+func (a *commands) printUnsentCheckpoints(list []sweeps.Unsent) error {
 	fmt.Fprintln(a.Stdout, "only on workers:")
 	for _, u := range list {
 		a.Say("  trial %d (%s): %s", u.Ref.Index, console.ByteSize(u.Size), tabular.Clean(u.Describe()))
@@ -126,7 +126,7 @@ func (a *commands) printCheckpoints(list []wire.ListedCheckpoint) error {
 		} else if k.Unclear { // its step is only that of the last value before the upload
 			step, value = "-", "unclear"
 		}
-		kept := keptAs(k)
+		kept := retentionLabel(k)
 		if k.Missing {
 			kept += " (missing from shared storage)"
 		} else if k.Copy != nil {
@@ -137,7 +137,7 @@ func (a *commands) printCheckpoints(list []wire.ListedCheckpoint) error {
 	return a.PrintTable([]string{"TRIAL", "ATTEMPT", "STEP", "OBJECTIVE", "SIZE", "SAVED", "KEPT AS"}, rows)
 }
 
-func keptAs(k wire.ListedCheckpoint) string {
+func retentionLabel(k wire.ListedCheckpoint) string {
 	switch {
 	case k.Last && k.Best:
 		return "last, best"

@@ -88,7 +88,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	}
 	_, index, _ := strings.Cut(trial, "/")
 	selector, isBest := sweeps.CutBest(index)
-	a.warnAbout(st, "")
+	a.printResultWarnings(st, "")
 	if isBest || opt.anySeed {
 		if t, err = progress.FindModel(ctx, a.App, cl, t); err != nil {
 			return err
@@ -105,7 +105,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	}
 	newer := slices.IndexFunc(unsent, func(u sweeps.Unsent) bool { return u.Complete && t.IsNewest(u.Ref.Attempt, u.Step) })
 	if newer >= 0 && !opt.stored && (!opt.best || len(list) == 0) {
-		return a.copyUnsent(ctx, t, unsent[newer], len(list) > 0, opt.out)
+		return a.copyUnsentCheckpoint(ctx, t, unsent[newer], len(list) > 0, opt.out)
 	}
 	file := &spec.Spec{} // a file that another version wrote has no known objective
 	if f, err := sweepfile.ParseRecorded(st); err == nil {
@@ -117,7 +117,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	}
 	if found == nil && len(list) > 0 && file.Retention.Best > 0 && list[0].Unclear {
 		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: no checkpoint of trial %s is known to be its best, because %s\n"+
-			"hint: without --best, the command fetches the trial's last checkpoint\nhint: %s", sweeps.ErrNotFound, trial, unclearScore(file), unclearScoreHint)}
+			"hint: without --best, the command fetches the trial's last checkpoint\nhint: %s", sweeps.ErrNotFound, trial, unclearScoreReason(file), unclearScoreHint)}
 	}
 	if found == nil && len(list) > 0 && file.Retention.Best > 0 {
 		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: the checkpoint of the best step of trial %s is not kept\nhint: %s", sweeps.ErrNotFound, trial, progress.MissedBestHint)}
@@ -143,7 +143,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	a.Note("checkpoint%s of trial %s/%d%s is in %s", step, st.Name, t.Index, score, opt.out)
 	switch {
 	case opt.best:
-		if warning := missedBestStep(file, t, found.Checkpoint); warning != "" {
+		if warning := missedBestStepWarning(file, t, found.Checkpoint); warning != "" {
 			if list[0].Unclear {
 				warning += "\nhint: " + unclearScoreHint
 			}
@@ -156,7 +156,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	case t.State != sweeps.TrialFinished:
 		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
 	case found.Unclear:
-		a.Note("its score is unknown, because %s\nhint: %s", unclearScore(file), unclearScoreHint)
+		a.Note("its score is unknown, because %s\nhint: %s", unclearScoreReason(file), unclearScoreHint)
 	default:
 		if note := progress.BestStepNote(file, t, *found, list, command.Quoted(trial)); note != "" {
 			a.Note("%s", note)
@@ -165,8 +165,8 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	return a.printIfJSON(fetchedCheckpoint{checkpointJSON(*found), opt.out})
 }
 
-// unclearScore says why a checkpoint has no score, and unclearScoreHint how the next ones get theirs.
-func unclearScore(file *spec.Spec) string {
+// unclearScoreReason says why a checkpoint has no score, and unclearScoreHint how the next ones get theirs.
+func unclearScoreReason(file *spec.Spec) string {
 	return fmt.Sprintf("it is unclear which value of %s belongs to which save", file.Objective.Name)
 }
 
@@ -221,8 +221,8 @@ func (a *commands) extractCheckpoint(ctx context.Context, cl *home.Client, k wir
 	return fmt.Errorf("%w\nhint: check the shared directory, which swath's backups do not include, or rerun the trial", err)
 }
 
-// copyUnsent fetches a checkpoint that is only on a worker, which works if the worker's home directory is on this machine.
-func (a *commands) copyUnsent(ctx context.Context, t *sweeps.Trial, u sweeps.Unsent, hasEarlier bool, out string) error {
+// copyUnsentCheckpoint fetches a checkpoint that is only on a worker, which works if the worker's home directory is on this machine.
+func (a *commands) copyUnsentCheckpoint(ctx context.Context, t *sweeps.Trial, u sweeps.Unsent, hasEarlier bool, out string) error {
 	if !upload.HasUnsent(u) {
 		hint := "copy the directory from that machine, or wait until the worker has uploaded it"
 		if hasEarlier {
@@ -253,9 +253,9 @@ type fetchedCheckpoint struct {
 	Path string `json:"path"`
 }
 
-// missedBestStep returns a warning if a trial had a better value at a step whose checkpoint is not kept, because the next one came too soon.
+// missedBestStepWarning returns a warning if a trial had a better value at a step whose checkpoint is not kept, because the next one came too soon.
 // It names no interval, because that is a setting of the worker that ran the trial.
-func missedBestStep(file *spec.Spec, t *sweeps.Trial, k sweeps.Checkpoint) string {
+func missedBestStepWarning(file *spec.Spec, t *sweeps.Trial, k sweeps.Checkpoint) string {
 	o := file.Objective
 	value, step := t.Metrics[o.Name].Best(o.Goal)
 	if t.Metrics[o.Name].Count == 0 || !o.Goal.Better(value, k.Value) {

@@ -120,10 +120,10 @@ func (a *commands) compareTrials(ctx context.Context, cl *home.Client, names []s
 		return c, fmt.Errorf("%w: one of the trials has been removed", sweeps.ErrNotFound)
 	}
 	var files []*spec.Spec
-	var told []string // SWEEP/INDEX of each
-	of := map[sweeps.SweepID]*sweeps.SweepStatus{}
+	var labels []string // SWEEP/INDEX of each
+	statuses := map[sweeps.SweepID]*sweeps.SweepStatus{}
 	for _, t := range trials {
-		if of[t.Sweep] == nil {
+		if statuses[t.Sweep] == nil {
 			st, err := cl.Sweep(ctx, string(t.Sweep))
 			if err != nil {
 				return c, err
@@ -132,27 +132,27 @@ func (a *commands) compareTrials(ctx context.Context, cl *home.Client, names []s
 			if err != nil {
 				return c, err
 			}
-			of[t.Sweep], files = st, append(files, file)
+			statuses[t.Sweep], files = st, append(files, file)
 		}
-		told = append(told, fmt.Sprintf("%s/%d", of[t.Sweep].Name, t.Index))
+		labels = append(labels, fmt.Sprintf("%s/%d", statuses[t.Sweep].Name, t.Index))
 	}
-	return analysis.CompareTrials(told, trials, results.GoalsOf(files...)), nil
+	return analysis.CompareTrials(labels, trials, results.GoalsOf(files...)), nil
 }
 
 func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []string) (c analysis.Comparison, err error) {
-	of, err := a.query.FindSweeps(ctx, cl, names)
+	set, err := a.query.FindSweeps(ctx, cl, names)
 	if err != nil {
 		return c, err
 	}
-	if len(of.Sweeps) < 2 {
-		return c, fmt.Errorf("cannot compare %s with itself\nhint: specify two different sweeps", of)
+	if len(set.Sweeps) < 2 {
+		return c, fmt.Errorf("cannot compare %s with itself\nhint: specify two different sweeps", set)
 	}
-	spreads := make([]map[string]*results.Spread, len(of.Sweeps))
-	params, trials := map[string]bool{}, make([]int, len(of.Sweeps))
-	for i, st := range of.Sweeps {
-		a.warnAbout(st, st.Name+": ")
+	spreads := make([]map[string]*results.Spread, len(set.Sweeps))
+	params, trials := map[string]bool{}, make([]int, len(set.Sweeps))
+	for i, st := range set.Sweeps {
+		a.printResultWarnings(st, st.Name+": ")
 		c.Names, spreads[i] = append(c.Names, st.Name), map[string]*results.Spread{}
-		one := &query.SweepSet{Sweeps: of.Sweeps[i : i+1], Files: of.Files[i : i+1]}
+		one := &query.SweepSet{Sweeps: set.Sweeps[i : i+1], Files: set.Files[i : i+1]}
 		// Trials that extend has added may have parameters that the file lacks.
 		_, _, err := cl.QueryColumns(ctx, one.Question(results.Question{Sort: "index"}, "*"), func(_ sweeps.TrialNames, b *columns.Batch) error {
 			trials[i] += b.Rows()
@@ -165,8 +165,8 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 			params[name] = true
 		}
 	}
-	each := func(kind, name string, value func(i int) any) {
-		values := make([]any, len(of.Sweeps))
+	addRow := func(kind, name string, value func(i int) any) {
+		values := make([]any, len(set.Sweeps))
 		for i := range values {
 			values[i] = value(i)
 		}
@@ -175,12 +175,12 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 	// A parameter that is constant within each sweep is part of the change between them. The trials of a pair agree in all others.
 	var shared, seeds []string
 	for _, name := range slices.Sorted(maps.Keys(params)) {
-		each("parameter", name, func(i int) any { return spreads[i][name].Value() })
+		addRow("parameter", name, func(i int) any { return spreads[i][name].Value() })
 		varies := false
 		for i := range spreads {
 			varies = varies || spreads[i][name].Varies(trials[i])
 		}
-		isSeed := name == results.SeedParam || slices.ContainsFunc(of.Files, func(f *spec.Spec) bool { return slices.Contains(f.SeedParameters(), name) })
+		isSeed := name == results.SeedParam || slices.ContainsFunc(set.Files, func(f *spec.Spec) bool { return slices.Contains(f.SeedParameters(), name) })
 		switch {
 		case varies && isSeed:
 			seeds = append(seeds, name)
@@ -188,20 +188,20 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 			shared = append(shared, name)
 		}
 	}
-	each("run", "method", func(i int) any { return string(of.Files[i].Method) })
-	each("run", "code", func(i int) any {
-		if codes := of.Sweeps[i].Codes; len(codes) > 0 {
+	addRow("run", "method", func(i int) any { return string(set.Files[i].Method) })
+	addRow("run", "code", func(i int) any {
+		if codes := set.Sweeps[i].Codes; len(codes) > 0 {
 			return strings.Join(codes, ", ")
 		}
 		return nil
 	})
-	compareData(of.Sweeps, &c)
-	each("outcome", "finished", func(i int) any { return of.Sweeps[i].Counts.Finished })
-	each("outcome", "failed", func(i int) any { return of.Sweeps[i].Counts.Failed })
-	if c.Changes, err = a.changedFiles(ctx, cl, of); err != nil {
+	compareData(set.Sweeps, &c)
+	addRow("outcome", "finished", func(i int) any { return set.Sweeps[i].Counts.Finished })
+	addRow("outcome", "failed", func(i int) any { return set.Sweeps[i].Counts.Failed })
+	if c.Changes, err = a.changedFiles(ctx, cl, set); err != nil {
 		return c, err
 	}
-	err = a.compareMetrics(ctx, cl, of, shared, seeds, &c)
+	err = a.compareMetrics(ctx, cl, set, shared, seeds, &c)
 	return c, err
 }
 
@@ -237,8 +237,8 @@ func compareData(list []*sweeps.SweepStatus, c *analysis.Comparison) {
 }
 
 // compareMetrics adds the metrics with a goal, and the pairs of trials that share parameters.
-func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *query.SweepSet, shared, seeds []string, c *analysis.Comparison) error {
-	goals := results.GoalsOf(of.Files...)
+func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, set *query.SweepSet, shared, seeds []string, c *analysis.Comparison) error {
+	goals := results.GoalsOf(set.Files...)
 	var agg []string
 	for _, name := range slices.Sorted(maps.Keys(goals)) {
 		best := "best[" + strconv.Quote(name) + "]"
@@ -247,12 +247,12 @@ func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *quer
 	if len(agg) == 0 {
 		return nil
 	}
-	a.query.PrintHints([]string{results.DifferentLimits(of.Files...)})
+	a.query.PrintHints([]string{results.DifferentLimits(set.Files...)})
 	q := results.Question{GroupBy: "sweep", Agg: strings.Join(agg, ",")}
-	if len(results.ObjectivesOf(of.Files...).Limits) > 0 { // only trials that keep them can be the best
+	if len(results.ObjectivesOf(set.Files...).Limits) > 0 { // only trials that keep them can be the best
 		q.Where = `breaks == ""`
 	}
-	groups, _, err := cl.QueryGroups(ctx, of.Question(q, ""))
+	groups, _, err := cl.QueryGroups(ctx, set.Question(q, ""))
 	if err != nil {
 		return err
 	}
@@ -265,12 +265,12 @@ func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *quer
 		}
 		c.Add("metric", name, values...)
 	}
-	return addTrialPairs(ctx, cl, of, shared, seeds, c)
+	return addTrialPairs(ctx, cl, set, shared, seeds, c)
 }
 
 // addTrialPairs compares the objective between those trials of two sweeps that have the same parameters.
-func addTrialPairs(ctx context.Context, cl *home.Client, of *query.SweepSet, shared, seeds []string, c *analysis.Comparison) error {
-	objective := of.Objective()
+func addTrialPairs(ctx context.Context, cl *home.Client, set *query.SweepSet, shared, seeds []string, c *analysis.Comparison) error {
+	objective := set.Objective()
 	if objective == "" || len(shared) == 0 || len(c.Names) != 2 {
 		return nil
 	}
@@ -278,7 +278,7 @@ func addTrialPairs(ctx context.Context, cl *home.Client, of *query.SweepSet, sha
 	for _, name := range slices.Concat(shared, seeds) {
 		by += ",params[" + strconv.Quote(name) + "]"
 	}
-	groups, _, err := cl.QueryGroups(ctx, of.Question(results.Question{GroupBy: by, Agg: "mean(best[" + strconv.Quote(objective) + "])"}, ""))
+	groups, _, err := cl.QueryGroups(ctx, set.Question(results.Question{GroupBy: by, Agg: "mean(best[" + strconv.Quote(objective) + "])"}, ""))
 	if errors.Is(err, sweeps.ErrInvalid) {
 		return nil // too many groups to pair them
 	}

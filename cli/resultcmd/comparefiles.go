@@ -20,10 +20,10 @@ import (
 )
 
 // changedFiles returns how the code and the sweep file of each later sweep differ from those of the first.
-func (a *commands) changedFiles(ctx context.Context, cl *home.Client, of *query.SweepSet) (changes []analysis.Change, err error) {
-	first := of.Sweeps[0]
-	for i, st := range of.Sweeps[1:] {
-		if of.Files[0].Trainer == spec.Imported || of.Files[i+1].Trainer == spec.Imported {
+func (a *commands) changedFiles(ctx context.Context, cl *home.Client, set *query.SweepSet) (changes []analysis.Change, err error) {
+	first := set.Sweeps[0]
+	for i, st := range set.Sweeps[1:] {
+		if set.Files[0].Trainer == spec.Imported || set.Files[i+1].Trainer == spec.Imported {
 			continue // nobody wrote such a file
 		}
 		code, err := a.changedCode(ctx, cl, first, st)
@@ -34,7 +34,7 @@ func (a *commands) changedFiles(ctx context.Context, cl *home.Client, of *query.
 		before, _ := spec.WithoutKeys(first.Source)
 		after, _ := spec.WithoutKeys(st.Source)
 		name := filepath.Base(st.File)
-		if text := unified(first.Name+"/"+filepath.Base(first.File), string(before), st.Name+"/"+name, string(after)); text != "" {
+		if text := unifiedDiff(first.Name+"/"+filepath.Base(first.File), string(before), st.Name+"/"+name, string(after)); text != "" {
 			changes = append(changes, analysis.Change{Kind: "sweep_file", Sweep: st.Name, Path: name, Diff: text})
 		}
 	}
@@ -47,7 +47,7 @@ func (a *commands) changedCode(ctx context.Context, cl *home.Client, from, to *s
 	versionsDiffer := from.Code.Version != "" && to.Code.Version != "" && slices.ContainsFunc(versions, func(v string) bool { return !sweeps.SameCode(v, versions[0]) })
 	var texts [2]sweeps.SourceText
 	for i, st := range []*sweeps.SweepStatus{from, to} {
-		text, err := winnersText(ctx, cl, st)
+		text, err := bestTrialSourceText(ctx, cl, st)
 		switch {
 		case err != nil && !errors.Is(err, errors.ErrUnsupported) && !errors.Is(err, sweeps.ErrForbidden):
 			return nil, err
@@ -67,7 +67,7 @@ func (a *commands) changedCode(ctx context.Context, cl *home.Client, from, to *s
 	for _, pair := range sweeps.DifferentFiles(texts[0], texts[1]) {
 		before, after := pair[0], pair[1]
 		path := cmp.Or(before.Path, after.Path)
-		text := strings.ToValidUTF8(unified(from.Name+"/"+path, before.Text, to.Name+"/"+path, after.Text), "\uFFFD")
+		text := strings.ToValidUTF8(unifiedDiff(from.Name+"/"+path, before.Text, to.Name+"/"+path, after.Text), "\uFFFD")
 		switch isShown := func(f sweeps.SourceFile) bool { return f.Path != "" && (f.InVersion() || f.Tracked) }; {
 		case before.Omitted || after.Omitted:
 			text = fmt.Sprintf("%s/%s and %s/%[2]s differ, but their text is not stored\n", from.Name, path, to.Name)
@@ -81,8 +81,8 @@ func (a *commands) changedCode(ctx context.Context, cl *home.Client, from, to *s
 	return changes, nil
 }
 
-// winnersText returns the files that a sweep's best trial ran, which may have been edited after the submission, or else the submitted ones.
-func winnersText(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) (sweeps.SourceText, error) {
+// bestTrialSourceText returns the files that a sweep's best trial ran, which may have been edited after the submission, or else the submitted ones.
+func bestTrialSourceText(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) (sweeps.SourceText, error) {
 	if best, err := cl.FindTrials(ctx, string(st.ID)+"/best"); err == nil && len(best) == 1 {
 		if text, _, err := cl.AttemptText(ctx, best[0].Latest()); err == nil && !text.IsZero() {
 			return text, nil
@@ -91,8 +91,8 @@ func winnersText(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) (
 	return cl.SourceText(ctx, st.ID)
 }
 
-// unified returns the difference between two texts in the unified format; empty if they are equal.
-func unified(oldName, oldText, newName, newText string) string {
+// unifiedDiff returns the difference between two texts in the unified format; empty if they are equal.
+func unifiedDiff(oldName, oldText, newName, newText string) string {
 	_, text, _ := strings.Cut(string(diff.Diff(oldName, []byte(oldText), newName, []byte(newText))), "\n") // the first line repeats the names
 	return text
 }

@@ -60,8 +60,8 @@ func (a *commands) compareMethods(ctx context.Context, sweep string, opt methods
 	if err != nil {
 		return err
 	}
-	a.warnAbout(st, "")
-	if err := whyNoTable(st, file, summary); err != nil {
+	a.printResultWarnings(st, "")
+	if err := checkComparable(st, file, summary); err != nil {
 		return err
 	}
 	if !st.State.Terminal() {
@@ -92,8 +92,8 @@ func (a *commands) tableFormat(name string) (results.Format, error) {
 	return format, err
 }
 
-// whyNoTable returns an error if a sweep has nothing to compare.
-func whyNoTable(st *sweeps.SweepStatus, file *spec.Spec, summary *analysis.Conclusion) error {
+// checkComparable returns an error if a sweep has nothing to compare.
+func checkComparable(st *sweeps.SweepStatus, file *spec.Spec, summary *analysis.Conclusion) error {
 	switch {
 	case st.MayBe.WithholdWinner():
 		return fmt.Errorf("%w: the objective of sweep %q is ambiguous", sweeps.ErrNotFound, st.Name)

@@ -39,11 +39,11 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 		if len(names) > 1 {
 			prefix = st.Name + ": "
 		}
-		a.warnAbout(st, prefix)
+		a.printResultWarnings(st, prefix)
 		lacksTable := summary.Parts != nil && summary.Table == nil
 		switch {
 		case st.MayBe.WithholdWinner() || len(file.Objectives()) != 1 || lacksTable:
-			return whyNoTable(st, file, summary)
+			return checkComparable(st, file, summary)
 		case summary.Parts != nil && len(names) > 1:
 			return fmt.Errorf("%w: sweep %q has several winners\nhint: name only this sweep, or select one winner with --where", sweeps.ErrInvalid, st.Name)
 		case !st.State.Terminal():
@@ -93,8 +93,8 @@ func noValueError(metric string, summary *analysis.Conclusion) error {
 
 const allMetricsUsage = "add the metrics that the script prints and the sweep file does not name, such as test scores"
 
-// checkOmitted names the metrics that --all-metrics would add. If the flag is set, it checks that the coordinator supports it.
-func (a *commands) checkOmitted(ctx context.Context, cl *home.Client, list []*sweeps.SweepStatus, allMetrics bool) error {
+// checkAllMetricsFlag names the metrics that --all-metrics would add. If the flag is set, it checks that the coordinator supports it.
+func (a *commands) checkAllMetricsFlag(ctx context.Context, cl *home.Client, list []*sweeps.SweepStatus, allMetrics bool) error {
 	if allMetrics {
 		_, err := cl.Catalog(ctx, list[0].ID)
 		return err
@@ -104,15 +104,15 @@ func (a *commands) checkOmitted(ctx context.Context, cl *home.Client, list []*sw
 	}
 	for _, st := range slices.Backward(list) {
 		catalog, _ := cl.Catalog(ctx, st.ID) // it is only a hint
-		if a.noteOmitted(catalog) {
+		if a.reportOmittedMetrics(catalog) {
 			break
 		}
 	}
 	return nil
 }
 
-// noteOmitted names the metrics that --all-metrics would add, and reports whether there are any.
-func (a *commands) noteOmitted(catalog sweeps.MetricCatalog) bool {
+// reportOmittedMetrics names the metrics that --all-metrics would add, and reports whether there are any.
+func (a *commands) reportOmittedMetrics(catalog sweeps.MetricCatalog) bool {
 	names := catalog.Omitted()
 	if len(names) > 0 {
 		a.Note("note: --all-metrics adds %s", tabular.Clean(plural.Few(names, 4)))

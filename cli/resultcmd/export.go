@@ -58,7 +58,7 @@ MLFLOW_TRACKING_PASSWORD, or MLFLOW_TRACKING_TOKEN.`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !cmd.Flags().Changed("format") {
-				opt.format = formatOf(opt.out)
+				opt.format = inferExportFormat(opt.out)
 			}
 			return a.export(cmd.Context(), args[0], opt)
 		},
@@ -71,8 +71,8 @@ MLFLOW_TRACKING_PASSWORD, or MLFLOW_TRACKING_TOKEN.`,
 	return cmd
 }
 
-// formatOf returns the format that a path or an address stands for.
-func formatOf(out string) string {
+// inferExportFormat returns the format that a path or an address stands for.
+func inferExportFormat(out string) string {
 	switch {
 	case strings.HasSuffix(strings.ToLower(out), ".csv"):
 		return "csv"
@@ -114,7 +114,7 @@ func checkExportPath(sweep string, opt exportOptions) error {
 func (a *commands) export(ctx context.Context, sweep string, opt exportOptions) error {
 	write := map[string]func(*export.Source, string) (export.Count, error){
 		"parquet": export.Parquet, "csv": export.CSV, "tensorboard": export.TensorBoard,
-		"mlflow": func(s *export.Source, address string) (export.Count, error) { return a.toMLflow(ctx, s, address) },
+		"mlflow": func(s *export.Source, address string) (export.Count, error) { return a.exportToMLflow(ctx, s, address) },
 	}[opt.format]
 	if write == nil {
 		return fmt.Errorf("unknown format %q\nhint: set --format to one of %s", opt.format, strings.Join(exportFormats, ", "))
@@ -132,7 +132,7 @@ func (a *commands) export(ctx context.Context, sweep string, opt exportOptions) 
 		return err
 	}
 	defer cl.Close()
-	source, err := a.source(ctx, cl, sweep, opt.allMetrics)
+	source, err := a.exportSource(ctx, cl, sweep, opt.allMetrics)
 	if err != nil {
 		return err
 	}
@@ -162,11 +162,11 @@ func (a *commands) export(ctx context.Context, sweep string, opt exportOptions) 
 	return nil
 }
 
-// toMLflow exports to an MLflow server. It reports its progress, because the export takes a while.
-func (a *commands) toMLflow(ctx context.Context, s *export.Source, address string) (export.Count, error) {
+// exportToMLflow exports to an MLflow server. It reports its progress, because the export takes a while.
+func (a *commands) exportToMLflow(ctx context.Context, s *export.Source, address string) (export.Count, error) {
 	server := export.MLflow{
 		URL: address, User: os.Getenv("MLFLOW_TRACKING_USERNAME"), Password: os.Getenv("MLFLOW_TRACKING_PASSWORD"), Token: os.Getenv("MLFLOW_TRACKING_TOKEN"),
-		Progress: a.eachWhile(func(n export.Count) {
+		Progress: a.throttle(func(n export.Count) {
 			a.Note("%s of %s trials", console.Thousands(n.Trials), console.Thousands(s.Dispatched))
 		}),
 	}
@@ -177,10 +177,10 @@ func (a *commands) toMLflow(ctx context.Context, s *export.Source, address strin
 	return n, err
 }
 
-// marksOf returns the tags and notes of the trials of a sweep.
-func (a *commands) marksOf(ctx context.Context, cl *home.Client, of *query.SweepSet) (map[int64]sweeps.Annotation, error) {
+// annotationsOf returns the tags and notes of the trials of a sweep.
+func (a *commands) annotationsOf(ctx context.Context, cl *home.Client, set *query.SweepSet) (map[int64]sweeps.Annotation, error) {
 	marks := map[int64]sweeps.Annotation{}
-	_, _, err := cl.QueryColumns(ctx, of.Question(results.Question{Where: `tags != [] or note != ""`}, "index, tags, note"), func(_ sweeps.TrialNames, b *columns.Batch) error {
+	_, _, err := cl.QueryColumns(ctx, set.Question(results.Question{Where: `tags != [] or note != ""`}, "index, tags, note"), func(_ sweeps.TrialNames, b *columns.Batch) error {
 		return results.EachRow(results.Objectives{}, b, console.Now(), func(c results.Cursor) bool {
 			row := c.Row()
 			marks[row.Index] = sweeps.Annotation{Tags: row.Tags, Note: row.Note}
@@ -193,8 +193,8 @@ func (a *commands) marksOf(ctx context.Context, cl *home.Client, of *query.Sweep
 	return marks, err
 }
 
-// eachWhile returns fn limited to one call in five seconds.
-func (a *commands) eachWhile(fn func(export.Count)) func(export.Count) {
+// throttle returns fn limited to one call in five seconds.
+func (a *commands) throttle(fn func(export.Count)) func(export.Count) {
 	last := console.Now()
 	return func(n export.Count) {
 		if at := console.Now(); at.Sub(last) >= 5*time.Second {
@@ -204,8 +204,8 @@ func (a *commands) eachWhile(fn func(export.Count)) func(export.Count) {
 	}
 }
 
-// source is a sweep for an export.
-func (a *commands) source(ctx context.Context, cl *home.Client, sweep string, allMetrics bool) (*export.Source, error) {
+// exportSource is a sweep for an export.
+func (a *commands) exportSource(ctx context.Context, cl *home.Client, sweep string, allMetrics bool) (*export.Source, error) {
 	st, err := cl.Sweep(ctx, sweep)
 	if err != nil {
 		return nil, err
@@ -214,12 +214,12 @@ func (a *commands) source(ctx context.Context, cl *home.Client, sweep string, al
 	if err != nil {
 		return nil, err
 	}
-	marks, err := a.marksOf(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
+	marks, err := a.annotationsOf(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
 	if err != nil {
 		return nil, err
 	}
-	a.warnAbout(st, "")
-	if err := a.checkOmitted(ctx, cl, []*sweeps.SweepStatus{st}, allMetrics); err != nil {
+	a.printResultWarnings(st, "")
+	if err := a.checkAllMetricsFlag(ctx, cl, []*sweeps.SweepStatus{st}, allMetrics); err != nil {
 		return nil, err
 	}
 	return &export.Source{

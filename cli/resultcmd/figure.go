@@ -23,8 +23,8 @@ import (
 	"swath/sweeps"
 )
 
-// kinds are the kinds of figures, as plot takes them.
-var kinds = []string{"curves", "scatter", "configurations", "front", "heatmap", "histogram", "parallel", "importance", "sensitivity", "tuning", "images"}
+// figureKinds are the kinds of figures, as plot takes them.
+var figureKinds = []string{"curves", "scatter", "configurations", "front", "heatmap", "histogram", "parallel", "importance", "sensitivity", "tuning", "images"}
 
 // figureOptions are the flags of plot that are for figures of a named kind.
 type figureOptions struct {
@@ -34,46 +34,46 @@ type figureOptions struct {
 	font                   float64
 }
 
-// style is how a figure is drawn.
-type style struct {
+// figureStyle is how a figure is drawn.
+type figureStyle struct {
 	page   plot.Page
 	format string // of the file
 	spread figures.Spread
 }
 
-// put draws a figure on the terminal, or into the file that the user named.
-func (a *commands) put(sweep string, f figures.Figure, d figures.Data, opt plotOptions, drawn style) error {
+// outputFigure draws a figure on the terminal, or into the file that the user named.
+func (a *commands) outputFigure(sweep string, f figures.Figure, d figures.Data, opt plotOptions, style figureStyle) error {
 	f, ok := f.Named(opt.xlabel, opt.ylabel)
 	if !ok {
 		return fmt.Errorf("the %s figure has no axes to label\nhint: remove --xlabel and --ylabel", opt.kind)
 	}
 	if opt.out == "" {
-		return a.show(sweep, f.Drawing, d.Metric, opt)
+		return a.drawOnTerminal(sweep, f.Drawing, d.Metric, opt)
 	}
 	var b strings.Builder
-	some, err := plot.Write(&b, f, drawn.format, drawn.page)
+	hasContent, err := plot.Write(&b, f, style.format, style.page)
 	switch {
 	case err != nil:
 		return err
-	case !some && opt.kind == "images":
+	case !hasContent && opt.kind == "images":
 		return fmt.Errorf("%s was not written, because these trials have no images\nhint: list their files with `swath artifacts %s`", opt.out, sweep)
-	case !some && opt.kind == "importance" && len(d.Varying()) == 0:
+	case !hasContent && opt.kind == "importance" && len(d.Varying()) == 0:
 		return errNothingVaries(sweep, "")
-	case !some && opt.kind == "importance":
+	case !hasContent && opt.kind == "importance":
 		return fmt.Errorf("%s was not written, because too few trials of %s have a value of %s yet to be compared", opt.out, sweep, d.Metric)
-	case !some:
+	case !hasContent:
 		return fmt.Errorf("%s was not written, because none of the selected trials of %s has a value of %s yet", opt.out, sweep, d.Metric)
 	}
 	if err := os.WriteFile(opt.out, []byte(b.String()), 0o644); err != nil { //nolint:gosec // a figure is for others to read
 		return fmt.Errorf("%s: cannot write the figure: %w", opt.out, console.WithoutPath(err))
 	}
 	a.Note("%s: %s", opt.out, f.Caption)
-	return a.printIfJSON(written{Path: opt.out, Caption: f.Caption})
+	return a.printIfJSON(writtenFileJSON{Path: opt.out, Caption: f.Caption})
 }
 
-// choose makes the figure of the kind, with parameters that the user did not name chosen by their
+// buildFigure makes the figure of the kind, with parameters that the user did not name chosen by their
 // importance.
-func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (figures.Figure, error) {
+func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (figures.Figure, error) {
 	by, params := app.SplitList(opt.by), results.ParamsOf(d.Rows)
 	for i := range by {
 		by[i] = sweeps.FullName(by[i], params)
@@ -131,22 +131,22 @@ func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 	case "importance":
 		return d.Importance(), nil
 	case "images":
-		return a.images(ctx, cl, st, d, opt)
+		return a.imagesFigure(ctx, cl, st, d, opt)
 	default:
 		if opt.x != "" {
 			return scatter()
 		}
-		f, err := d.Curves(by, a.curvesOf(ctx, cl, st, d.Metric))
-		if opt.kind == "" && len(ranked) > 0 && reportOnce(f, d.Rows) {
+		f, err := d.Curves(by, a.curveReader(ctx, cl, st, d.Metric))
+		if opt.kind == "" && len(ranked) > 0 && hasOneValuePerTrial(f, d.Rows) {
 			return scatter()
 		}
 		return f, err
 	}
 }
 
-// images shows the images whose names match the user's patterns; by default the first series of images.
-func (a *commands) images(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (figures.Figure, error) {
-	files, err := pictures(ctx, cl, st, d.Rows, app.SplitList(opt.images))
+// imagesFigure shows the images whose names match the user's patterns; by default the first series of images.
+func (a *commands) imagesFigure(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (figures.Figure, error) {
+	files, err := matchingArtifacts(ctx, cl, st, d.Rows, app.SplitList(opt.images))
 	if err != nil {
 		return figures.Figure{}, err
 	}
@@ -161,15 +161,15 @@ func (a *commands) images(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 	if len(others) > 0 {
 		a.Note("hint: to draw other images, pass %s", strings.Join(others, " or "))
 	}
-	return d.Images(albums[0], openArtifact(ctx, cl))
+	return d.Images(albums[0], artifactReader(ctx, cl))
 }
 
 func errNothingVaries(sweep, remedy string) error {
 	return fmt.Errorf("%w: no parameter differs between the trials of sweep %q%s", sweeps.ErrInvalid, sweep, remedy)
 }
 
-// curvesOf reads the points of trials.
-func (a *commands) curvesOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, metric string) func([]*results.Row) (map[int64][]plot.Point, error) {
+// curveReader reads the points of trials.
+func (a *commands) curveReader(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, metric string) func([]*results.Row) (map[int64][]plot.Point, error) {
 	return func(trials []*results.Row) (map[int64][]plot.Point, error) {
 		points := make(map[int64][]plot.Point, len(trials))
 		add := func(piece wire.SeriesPiece) bool {
@@ -187,12 +187,12 @@ func (a *commands) curvesOf(ctx context.Context, cl *home.Client, st *sweeps.Swe
 		}
 		// Reading in order of index is faster. A request stays below the size limit of a message, and it is no error if only some of the
 		// trials have the metric.
-		const mostPerRequest = 100_000
+		const maxPerRequest = 100_000
 		slices.Sort(indices)
 		var missing error
 		found := false
-		for some := range slices.Chunk(indices, mostPerRequest) {
-			switch err := cl.Curves(ctx, string(st.ID), metric, some, 0, add); {
+		for batch := range slices.Chunk(indices, maxPerRequest) {
+			switch err := cl.Curves(ctx, string(st.ID), metric, batch, 0, add); {
 			case errors.Is(err, sweeps.ErrNotFound):
 				missing = err
 			case err != nil:
@@ -208,18 +208,18 @@ func (a *commands) curvesOf(ctx context.Context, cl *home.Client, st *sweeps.Swe
 	}
 }
 
-// style reads how the figure is to be drawn.
-func (opt plotOptions) style() (style, error) {
-	s := style{page: plot.Column, format: strings.ToLower(strings.TrimPrefix(filepath.Ext(opt.out), "."))}
+// parseStyle reads how the figure is to be drawn.
+func (opt plotOptions) parseStyle() (figureStyle, error) {
+	s := figureStyle{page: plot.Column, format: strings.ToLower(strings.TrimPrefix(filepath.Ext(opt.out), "."))}
 	if opt.limit < 0 {
 		return s, fmt.Errorf("--limit must be 0 or more, not %d", opt.limit)
 	}
-	if opt.kind != "" && !slices.Contains(kinds, opt.kind) {
-		return s, fmt.Errorf("unknown figure %q\nhint: choose one of %s", opt.kind, strings.Join(kinds, ", "))
+	if opt.kind != "" && !slices.Contains(figureKinds, opt.kind) {
+		return s, fmt.Errorf("unknown figure %q\nhint: choose one of %s", opt.kind, strings.Join(figureKinds, ", "))
 	}
 	s.page.Title = opt.title
 	var err error
-	if s.page.Width, err = length(opt.width); err != nil {
+	if s.page.Width, err = parseLength(opt.width); err != nil {
 		return s, fmt.Errorf("--width %s: %w", tabular.Clean(opt.width), err)
 	}
 	s.page.Font = opt.font
@@ -235,12 +235,12 @@ func (opt plotOptions) style() (style, error) {
 	return s, nil
 }
 
-// widths are the names of usual widths, in points.
-var widths = map[string]float64{"column": plot.Column.Width, "page": 6.9 * 72}
+// namedWidths are the names of usual widths, in points.
+var namedWidths = map[string]float64{"column": plot.Column.Width, "page": 6.9 * 72}
 
-// length reads a length with its unit, in points.
-func length(s string) (float64, error) {
-	if w, named := widths[s]; named {
+// parseLength reads a length with its unit, in points.
+func parseLength(s string) (float64, error) {
+	if w, named := namedWidths[s]; named {
 		return w, nil
 	}
 	wrong := fmt.Errorf("must be column, page, or a length from 1in to 40in such as 8.5cm, 85mm, 3.3in or 240pt")

@@ -83,7 +83,7 @@ func (a *commands) importRuns(ctx context.Context, path string, opt importOption
 		a.Warning("", w)
 	}
 	if opt.dryRun {
-		a.Note("%s", recorded(found))
+		a.Note("%s", describeImport(found))
 		return a.printIfJSON(newImportResult(found.Name, found))
 	}
 	cl, err := a.Config.Connect(ctx, home.ToAdd)
@@ -96,7 +96,7 @@ func (a *commands) importRuns(ctx context.Context, path string, opt importOption
 	if err != nil {
 		return err
 	}
-	a.Note("%s\nhint: list the trials with `swath results %s`; to let a search learn from them, add `warm_start: %s` to its sweep file", recorded(found), st.Name, st.Name)
+	a.Note("%s\nhint: list the trials with `swath results %s`; to let a search learn from them, add `warm_start: %s` to its sweep file", describeImport(found), st.Name, st.Name)
 	if a.JSON {
 		return a.PrintJSON(newImportResult(st.Name, found))
 	}
@@ -123,11 +123,11 @@ func newImportResult(name string, f *importer.Found) importResult {
 	return r
 }
 
-// maxNamed bounds the columns that are named of each kind.
-const maxNamed = 12
+// maxListedColumns bounds the columns that are named of each kind.
+const maxListedColumns = 12
 
-// recorded describes what was found in a file.
-func recorded(f *importer.Found) string {
+// describeImport describes what was found in a file.
+func describeImport(f *importer.Found) string {
 	counts := map[string]int{}
 	for _, t := range f.Trials {
 		state := string(t.State)
@@ -151,8 +151,8 @@ func recorded(f *importer.Found) string {
 		what  string
 		names []string
 	}{{"parameters", f.Params}, {"metrics", f.Metrics}, {"objective", []string{objective}}, {"ignored", f.Left}} {
-		if more := len(l.names) - maxNamed; more > 1 {
-			l.names = append(slices.Clone(l.names[:maxNamed]), fmt.Sprintf("and %d more", more))
+		if more := len(l.names) - maxListedColumns; more > 1 {
+			l.names = append(slices.Clone(l.names[:maxListedColumns]), fmt.Sprintf("and %d more", more))
 		}
 		if len(l.names) > 0 {
 			lines = append(lines, fmt.Sprintf("  %-11s %s", l.what, strings.Join(l.names, ", ")))

@@ -46,17 +46,17 @@ With several objectives, the first one is shown. --metric selects another object
   swath importance vit-patch-size --pairs`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.printRows(opt.format, func() error { return a.importance(cmd.Context(), args[0], opt) })
+			return a.printRows(opt.format, func() error { return a.printImportance(cmd.Context(), args[0], opt) })
 		},
 	}
 	cmd.Flags().StringVar(&opt.metric, "metric", "", "`metric` whose variance is divided (default the objective)")
 	cmd.Flags().StringVar(&opt.where, "where", "", "compare only the trials that match this `filter`")
 	cmd.Flags().BoolVar(&opt.pairs, "pairs", false, "list the interactions of pairs of parameters separately")
-	a.addFormat(cmd.Flags(), &opt.format)
+	a.addFormatFlags(cmd.Flags(), &opt.format)
 	return cmd
 }
 
-func (a *commands) importance(ctx context.Context, sweep string, opt importanceOptions) error {
+func (a *commands) printImportance(ctx context.Context, sweep string, opt importanceOptions) error {
 	format, err := a.parseFormat(opt.format)
 	if err != nil {
 		return err
@@ -87,7 +87,7 @@ func (a *commands) importance(ctx context.Context, sweep string, opt importanceO
 	case !slices.Contains(known, metric):
 		return fmt.Errorf("%w: sweep %s has no metric %q%s", sweeps.ErrInvalid, st.Name, metric, suggest.DidYouMean(metric, known))
 	}
-	a.warnAboutResults(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
+	a.printQueryWarnings(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
 	a.query.PrintHints(found.Hints)
 	width, out := console.SanitizingWriter(a.Stdout)
 	list := analysis.ImportancesFor(metric, file, found.Rows)

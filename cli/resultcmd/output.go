@@ -15,8 +15,8 @@ import (
 	"swath/sweeps"
 )
 
-// addFormat adds the flags that choose how rows are printed.
-func (a *commands) addFormat(f *pflag.FlagSet, to *string) {
+// addFormatFlags adds the flags that choose how rows are printed.
+func (a *commands) addFormatFlags(f *pflag.FlagSet, to *string) {
 	var names []string
 	for _, format := range results.Formats() {
 		names = append(names, string(format))
@@ -47,22 +47,22 @@ func (a *commands) printRows(formatName string, write func() error) error {
 	return a.PrintRows(write)
 }
 
-// warnAbout prints the warnings that affect the results of a sweep. Every command that ranks or compares trials calls it, or
-// warnAboutResults.
-func (a *commands) warnAbout(st *sweeps.SweepStatus, prefix string) {
+// printResultWarnings prints the warnings that affect the results of a sweep. Every command that ranks or compares trials calls it, or
+// printQueryWarnings.
+func (a *commands) printResultWarnings(st *sweeps.SweepStatus, prefix string) {
 	for _, w := range st.AllWarnings.BesideResults() {
 		a.Warning(prefix, w)
 	}
 }
 
-// warnAboutResults is warnAbout for a query, which also says if the objective has no value, and lists the candidates if it is ambiguous.
-func (a *commands) warnAboutResults(ctx context.Context, cl *home.Client, of *query.SweepSet) {
-	for i, st := range of.Sweeps {
-		file := of.Files[i]
+// printQueryWarnings is printResultWarnings for a query, which also says if the objective has no value, and lists the candidates if it is ambiguous.
+func (a *commands) printQueryWarnings(ctx context.Context, cl *home.Client, set *query.SweepSet) {
+	for i, st := range set.Sweeps {
+		file := set.Files[i]
 		prefix := ""
 		list := st.AllWarnings.BesideResults()
 		switch {
-		case len(of.Sweeps) > 1:
+		case len(set.Sweeps) > 1:
 			prefix = st.Name + ": "
 		case st.MayBe.WithholdWinner() && !a.JSON:
 			list = list.Without(sweeps.WarnAmbiguous)
@@ -77,8 +77,8 @@ func (a *commands) warnAboutResults(ctx context.Context, cl *home.Client, of *qu
 	}
 }
 
-// written is the JSON output of a command that writes a file or a directory.
-type written struct {
+// writtenFileJSON is the JSON output of a command that writes a file or a directory.
+type writtenFileJSON struct {
 	Path    string `json:"path"`
 	Caption string `json:"caption,omitempty"`
 	Figures string `json:"figures,omitempty"` // the directory with the figures of a Markdown report

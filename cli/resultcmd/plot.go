@@ -26,17 +26,17 @@ import (
 // plotOptions are the flags of plot.
 type plotOptions struct {
 	x, metric, where, sweeps string
-	metrics                  repeated // metric is the one that is drawn
+	metrics                  stringListFlag // metric is the one that is drawn
 	limit                    int
 	figureOptions
 }
 
-// repeated is a flag that may be given several times.
-type repeated []string
+// stringListFlag is a flag that may be given several times.
+type stringListFlag []string
 
-func (r *repeated) String() string     { return strings.Join(*r, ", ") }
-func (r *repeated) Set(s string) error { *r = append(*r, s); return nil }
-func (r *repeated) Type() string       { return "string" }
+func (r *stringListFlag) String() string     { return strings.Join(*r, ", ") }
+func (r *stringListFlag) Set(s string) error { *r = append(*r, s); return nil }
+func (r *stringListFlag) Type() string       { return "string" }
 
 func (a *commands) plotCommand() *cobra.Command {
 	var opt plotOptions
@@ -93,7 +93,7 @@ func (a *commands) plot(ctx context.Context, sweep string, opt plotOptions) erro
 	if a.JSON && opt.out == "" {
 		return errors.New("--json needs a file for the figure\nhint: add -o figure.svg; for the plotted values, use the series or results command with --json")
 	}
-	drawn, err := opt.style()
+	style, err := opt.parseStyle()
 	if err != nil {
 		return err
 	}
@@ -103,14 +103,14 @@ func (a *commands) plot(ctx context.Context, sweep string, opt plotOptions) erro
 	}
 	defer cl.Close()
 	if names := append([]string{sweep}, app.SplitList(opt.sweeps)...); len(names) > 1 || len(opt.metrics) > 1 {
-		return a.together(ctx, cl, names, opt, drawn)
+		return a.plotCombined(ctx, cl, names, opt, style)
 	}
 	opt.metric = strings.Join(opt.metrics, "")
-	return a.draw(ctx, cl, sweep, opt, drawn, opt.kind == "" && opt.out == "" && opt.by == "")
+	return a.plotSweep(ctx, cl, sweep, opt, style, opt.kind == "" && opt.out == "" && opt.by == "")
 }
 
-// draw draws a figure. A simple figure has the best trials as they are.
-func (a *commands) draw(ctx context.Context, cl *home.Client, sweep string, opt plotOptions, drawn style, simple bool) error {
+// plotSweep draws a figure. A simple figure has the best trials as they are.
+func (a *commands) plotSweep(ctx context.Context, cl *home.Client, sweep string, opt plotOptions, style figureStyle, simple bool) error {
 	if results.IsView(opt.metric) { // each trial has one such value, and no curve
 		opt.kind, simple = cmp.Or(opt.kind, "scatter"), simple && opt.x != ""
 	}
@@ -118,31 +118,31 @@ func (a *commands) draw(ctx context.Context, cl *home.Client, sweep string, opt 
 	if simple && opt.limit == 0 && opt.x == "" {
 		q.Limit = 5
 	}
-	st, d, err := a.drawable(ctx, cl, sweep, q, opt, drawn)
+	st, d, err := a.figureData(ctx, cl, sweep, q, opt, style)
 	if err != nil {
 		return err
 	}
 	if d.Metric == "" && opt.kind != "images" {
-		return a.nothingToDraw(st.Name, "no metric")
+		return a.reportNothingToDraw(st.Name, "no metric")
 	}
 	opt.x = sweeps.FullName(opt.x, results.ParamsOf(d.Rows))
-	choose := a.choose
+	choose := a.buildFigure
 	if simple {
-		choose = a.simple
+		choose = a.perTrialFigure
 	}
 	f, err := choose(ctx, cl, st, d, opt)
 	if err != nil {
 		return err
 	}
-	if simple && opt.x == "" && reportOnce(f, d.Rows) { // all trials against a parameter say more than a few points at the same step
-		return a.draw(ctx, cl, sweep, opt, drawn, false)
+	if simple && opt.x == "" && hasOneValuePerTrial(f, d.Rows) { // all trials against a parameter say more than a few points at the same step
+		return a.plotSweep(ctx, cl, sweep, opt, style, false)
 	}
-	return a.put(st.Name, f.Labelled(d.File.Labels), d, opt, drawn)
+	return a.outputFigure(st.Name, f.Labelled(d.File.Labels), d, opt, style)
 }
 
-// drawable returns the trials that a question finds, for figures.
-func (a *commands) drawable(ctx context.Context, cl *home.Client, sweep string, q results.Question, opt plotOptions, drawn style) (*sweeps.SweepStatus, figures.Data, error) {
-	d := figures.Data{Spread: drawn.spread, Page: drawn.page}
+// figureData returns the trials that a question finds, for figures.
+func (a *commands) figureData(ctx context.Context, cl *home.Client, sweep string, q results.Question, opt plotOptions, style figureStyle) (*sweeps.SweepStatus, figures.Data, error) {
+	d := figures.Data{Spread: style.spread, Page: style.page}
 	st, found, err := a.query.AskAbout(ctx, cl, sweep, q, opt.x, opt.metric)
 	if err != nil {
 		if wrong, is := strings.CutPrefix(err.Error(), "--columns: "); is {
@@ -159,15 +159,15 @@ func (a *commands) drawable(ctx context.Context, cl *home.Client, sweep string, 
 	if err != nil {
 		return st, d, err
 	}
-	a.warnAbout(st, st.Name+": ")
+	a.printResultWarnings(st, st.Name+": ")
 	d.Rows = found.Rows
 	d.Metric = cmp.Or(opt.metric, results.Metric(found.Objective, found.Rows))
 	d.Answer = analysis.Conclude(d.File, found.Rows)
 	return st, d.Cached(), nil
 }
 
-// together draws several metrics, or several sweeps, in one figure.
-func (a *commands) together(ctx context.Context, cl *home.Client, names []string, opt plotOptions, drawn style) error {
+// plotCombined draws several metrics, or several sweeps, in one figure.
+func (a *commands) plotCombined(ctx context.Context, cl *home.Client, names []string, opt plotOptions, style figureStyle) error {
 	if !slices.Contains([]string{"", "curves", "scatter"}, opt.kind) {
 		return fmt.Errorf("the %s figure shows only one metric of one sweep\nhint: to show several, plot curves or scatter", opt.kind)
 	}
@@ -177,13 +177,13 @@ func (a *commands) together(ctx context.Context, cl *home.Client, names []string
 		if len(opt.metrics) > 0 {
 			opt.metric = opt.metrics[i%metrics]
 		}
-		st, d, err := a.drawable(ctx, cl, names[i/metrics], results.Question{Where: opt.where, Limit: opt.limit}, opt, drawn)
+		st, d, err := a.figureData(ctx, cl, names[i/metrics], results.Question{Where: opt.where, Limit: opt.limit}, opt, style)
 		if err != nil {
 			return err
 		}
 		d.Parts = len(names) * metrics
 		var part figures.Part
-		if part.Figure, err = a.choose(ctx, cl, st, d, opt); err != nil {
+		if part.Figure, err = a.buildFigure(ctx, cl, st, d, opt); err != nil {
 			return err
 		}
 		part.Figure = part.Labelled(d.File.Labels)
@@ -196,20 +196,20 @@ func (a *commands) together(ctx context.Context, cl *home.Client, names []string
 		}
 		parts, all = append(parts, part), d
 	}
-	return a.put(strings.Join(names, ", "), figures.Together(parts), all, opt, drawn)
+	return a.outputFigure(strings.Join(names, ", "), figures.Together(parts), all, opt, style)
 }
 
-// reportOnce reports whether each trial has only one value of the metric, so that a curve shows nothing. At least one
+// hasOneValuePerTrial reports whether each trial has only one value of the metric, so that a curve shows nothing. At least one
 // trial must have finished, because running trials may report more.
-func reportOnce(f figures.Figure, trials []results.Row) bool {
+func hasOneValuePerTrial(f figures.Figure, trials []results.Row) bool {
 	curves, is := f.Drawing.(plot.Figure)
 	return is && !curves.Curved() && slices.ContainsFunc(trials, func(r results.Row) bool { return r.State == sweeps.TrialFinished })
 }
 
-// simple has a curve for each trial, or a dot if the user named a column to draw the metric against.
-func (a *commands) simple(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (f figures.Figure, err error) {
+// perTrialFigure has a curve for each trial, or a dot if the user named a column to draw the metric against.
+func (a *commands) perTrialFigure(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (f figures.Figure, err error) {
 	if opt.x == "" {
-		f.Drawing, err = d.Trials(a.curvesOf(ctx, cl, st, d.Metric))
+		f.Drawing, err = d.Trials(a.curveReader(ctx, cl, st, d.Metric))
 		return f, err
 	}
 	dots, lacking := d.Dots(opt.x)
@@ -219,13 +219,13 @@ func (a *commands) simple(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 	return figures.Figure{Drawing: dots}, nil
 }
 
-// show draws a figure on the terminal.
-func (a *commands) show(sweep string, drawing plot.Drawing, metric string, opt plotOptions) error {
+// drawOnTerminal draws a figure on the terminal.
+func (a *commands) drawOnTerminal(sweep string, drawing plot.Drawing, metric string, opt plotOptions) error {
 	drawn, is := drawing.(interface{ Draw(size plot.Size) []string })
 	if !is {
 		return fmt.Errorf("a terminal cannot show the %s figure\nhint: write it to a file with -o %s.svg", opt.kind, opt.kind)
 	}
-	lines := drawn.Draw(a.canvas())
+	lines := drawn.Draw(a.canvasSize())
 	switch {
 	case len(lines) > 0:
 		if opt.title != "" {
@@ -237,11 +237,11 @@ func (a *commands) show(sweep string, drawing plot.Drawing, metric string, opt p
 		a.Say("too few trials of %s have a value of %s yet to be compared", sweep, metric)
 		return nil
 	default:
-		return a.nothingToDraw(sweep, "no value of "+metric)
+		return a.reportNothingToDraw(sweep, "no value of "+metric)
 	}
 }
 
-func (a *commands) nothingToDraw(sweep, why string) error {
+func (a *commands) reportNothingToDraw(sweep, why string) error {
 	if a.JSON {
 		return fmt.Errorf("%w: %s of %s was recorded yet, or no trial matches", sweeps.ErrNotFound, why, sweep)
 	}
@@ -249,8 +249,8 @@ func (a *commands) nothingToDraw(sweep, why string) error {
 	return nil
 }
 
-// canvas is the room that a figure has: the terminal's, without the lines of a prompt.
-func (a *commands) canvas() plot.Size {
+// canvasSize is the room that a figure has: the terminal's, without the lines of a prompt.
+func (a *commands) canvasSize() plot.Size {
 	width, height, is := console.TerminalSize(a.Stdout)
 	if !is {
 		return plot.Size{Width: 80, Height: 24}

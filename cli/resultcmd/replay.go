@@ -39,7 +39,7 @@ RULE is written like early_terminate in a sweep file, or is the path of a sweep 
   swath replay vit-heads --early-terminate other.yaml --json`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.replay(cmd.Context(), args[0], opt)
+			return a.replayEarlyStopping(cmd.Context(), args[0], opt)
 		},
 	}
 	cmd.Flags().StringVar(&opt.rule, "early-terminate", "", "the `rule` as YAML, or the path of a sweep file (default the sweep's own rule)")
@@ -47,7 +47,7 @@ RULE is written like early_terminate in a sweep file, or is the path of a sweep 
 	return cmd
 }
 
-func (a *commands) replay(ctx context.Context, sweep string, opt replayOptions) error {
+func (a *commands) replayEarlyStopping(ctx context.Context, sweep string, opt replayOptions) error {
 	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToRead, sweep)
 	if err != nil {
 		return err
@@ -60,17 +60,17 @@ func (a *commands) replay(ctx context.Context, sweep string, opt replayOptions) 
 	if file.Objective.Name == "" {
 		return fmt.Errorf("sweep %s has no objective to compare trials by\nhint: set `metric` in the sweep file", st.Name)
 	}
-	a.warnAbout(st, "")
+	a.printResultWarnings(st, "")
 	rule := file.EarlyStop
 	if opt.rule != "" {
-		if rule, err = a.earlyStop(opt.rule, file.Objective); err != nil {
+		if rule, err = a.readEarlyStopRule(opt.rule, file.Objective); err != nil {
 			return err
 		}
 	}
 	if rule == nil {
 		return fmt.Errorf("sweep %s has no early-stopping rule\nhint: specify one, as in --early-terminate '{type: hyperband, min_iter: 3}'", st.Name)
 	}
-	trials, err := reported(ctx, cl, string(st.ID), file)
+	trials, err := fetchTrialsWithCurves(ctx, cl, string(st.ID), file)
 	if err != nil {
 		return err
 	}
@@ -86,8 +86,8 @@ func (a *commands) replay(ctx context.Context, sweep string, opt replayOptions) 
 	return a.printReplay(st.Name, file.Objective, r)
 }
 
-// earlyStop reads a rule from the flag's text, or from the sweep file that the flag names.
-func (a *commands) earlyStop(text string, o sweeps.Objective) (spec.EarlyStop, error) {
+// readEarlyStopRule reads a rule from the flag's text, or from the sweep file that the flag names.
+func (a *commands) readEarlyStopRule(text string, o sweeps.Objective) (spec.EarlyStop, error) {
 	source, name := []byte(text), "--early-terminate"
 	if !strings.ContainsAny(text, "{:\n") || fileio.IsFile(text) {
 		var err error
@@ -100,8 +100,8 @@ func (a *commands) earlyStop(text string, o sweeps.Objective) (spec.EarlyStop, e
 	return spec.ParseEarlyStop(source, name, o)
 }
 
-// reported returns the trials of a sweep, with the points that a pruner needs.
-func reported(ctx context.Context, cl *home.Client, sweep string, file *spec.Spec) (list []analysis.Reported, err error) {
+// fetchTrialsWithCurves returns the trials of a sweep, with the points that a pruner needs.
+func fetchTrialsWithCurves(ctx context.Context, cl *home.Client, sweep string, file *spec.Spec) (list []analysis.Reported, err error) {
 	at := map[int64]int{}
 	err = cl.Trials(ctx, sweep, func(t *sweeps.Trial) bool {
 		if !t.Reused() {

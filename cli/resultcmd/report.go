@@ -58,7 +58,7 @@ The report also checks each claim in the sweep file against the results: support
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.report(cmd.Context(), args, opt)
+			return a.writeReport(cmd.Context(), args, opt)
 		},
 	}
 	f := cmd.Flags()
@@ -70,9 +70,9 @@ The report also checks each claim in the sweep file against the results: support
 	return cmd
 }
 
-func (a *commands) report(ctx context.Context, names []string, opt reportOptions) error {
-	ending := strings.ToLower(filepath.Ext(opt.out))
-	if !slices.Contains([]string{".html", ".htm", ".md"}, ending) {
+func (a *commands) writeReport(ctx context.Context, names []string, opt reportOptions) error {
+	ext := strings.ToLower(filepath.Ext(opt.out))
+	if !slices.Contains([]string{".html", ".htm", ".md"}, ext) {
 		return fmt.Errorf("the report needs an output file that ends in .html or .md\nhint: run `swath report %s -o report.html`", strings.Join(names, " "))
 	}
 	cl, err := a.Config.Connect(ctx, home.ToRead)
@@ -82,13 +82,13 @@ func (a *commands) report(ctx context.Context, names []string, opt reportOptions
 	defer cl.Close()
 	var list []report.Sweep
 	for _, name := range names {
-		s, err := a.reported(ctx, cl, name, opt.where, app.SplitList(opt.images))
+		s, err := a.collectReportData(ctx, cl, name, opt.where, app.SplitList(opt.images))
 		if err != nil {
 			return err
 		}
 		claimed := s.File
 		if opt.claims != "" {
-			if claimed, err = a.claimsFile(opt.claims, &s); err != nil {
+			if claimed, err = a.readClaimsFile(opt.claims, &s); err != nil {
 				return err
 			}
 		}
@@ -106,7 +106,7 @@ func (a *commands) report(ctx context.Context, names []string, opt reportOptions
 	if err != nil {
 		return err
 	}
-	if ending == ".md" {
+	if ext == ".md" {
 		return a.writeMarkdown(d, opt.out)
 	}
 	var b bytes.Buffer
@@ -117,11 +117,11 @@ func (a *commands) report(ctx context.Context, names []string, opt reportOptions
 		return fmt.Errorf("%s: cannot write the report: %w", opt.out, console.WithoutPath(err))
 	}
 	a.Note("%s: the report, %s", opt.out, console.ByteSize(int64(b.Len())))
-	return a.printIfJSON(written{Path: opt.out})
+	return a.printIfJSON(writtenFileJSON{Path: opt.out})
 }
 
-// reported collects the data of a sweep for a report.
-func (a *commands) reported(ctx context.Context, cl *home.Client, name, where string, images []string) (s report.Sweep, err error) {
+// collectReportData collects the data of a sweep for a report.
+func (a *commands) collectReportData(ctx context.Context, cl *home.Client, name, where string, images []string) (s report.Sweep, err error) {
 	st, found, err := a.query.Ask(ctx, cl, name, results.Question{Where: where, Sort: "index"}, "", "")
 	if err != nil {
 		return s, err
@@ -135,10 +135,10 @@ func (a *commands) reported(ctx context.Context, cl *home.Client, name, where st
 		return s, fmt.Errorf("%w: no trial of %s matches --where '%s'", sweeps.ErrNotFound, st.Name, tabular.Clean(where))
 	}
 	s = report.Sweep{SweepStatus: st, File: file, Rows: found.Rows, Where: where}
-	if s.Files, err = pictures(ctx, cl, st, found.Rows, images); err != nil {
+	if s.Files, err = matchingArtifacts(ctx, cl, st, found.Rows, images); err != nil {
 		return s, err
 	}
-	s.Records, s.Selected = recordsOf(ctx, cl, st), query.SelectedValues(ctx, cl, st.ID)
+	s.Records, s.Selected = trialRecordReader(ctx, cl, st), query.SelectedValues(ctx, cl, st.ID)
 	s.Catalog, _ = cl.Catalog(ctx, st.ID) // an older coordinator has none
 	if best, err := cl.FindTrials(ctx, string(st.ID)+"/"+sweeps.BestTrial); err == nil && where == "" {
 		s.Model = progress.DescribeModel(ctx, cl, st, file, best[0], command.Quoted(st.Name+"/"+sweeps.BestTrial))
@@ -159,7 +159,7 @@ func (a *commands) reported(ctx context.Context, cl *home.Client, name, where st
 		return used, err
 	}
 	s.Points = func(metric string) func([]*results.Row) (map[int64][]plot.Point, error) {
-		read := a.curvesOf(ctx, cl, st, metric)
+		read := a.curveReader(ctx, cl, st, metric)
 		return func(trials []*results.Row) (map[int64][]plot.Point, error) {
 			if !slices.ContainsFunc(trials, func(r *results.Row) bool { _, has := r.Metrics[metric]; return has }) {
 				return nil, nil // the report chose the metric, so this is no misspelled name
@@ -167,7 +167,7 @@ func (a *commands) reported(ctx context.Context, cl *home.Client, name, where st
 			return read(trials)
 		}
 	}
-	s.Open = openArtifact(ctx, cl)
+	s.Open = artifactReader(ctx, cl)
 	return s, nil
 }
 
@@ -199,8 +199,8 @@ func (a *commands) addClaimedMetrics(ctx context.Context, cl *home.Client, s *re
 	return nil
 }
 
-// recordsOf returns a function that asks for the whole records of trials.
-func recordsOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) func([]int64) ([]*sweeps.Trial, error) {
+// trialRecordReader returns a function that asks for the whole records of trials.
+func trialRecordReader(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) func([]int64) ([]*sweeps.Trial, error) {
 	return func(indices []int64) ([]*sweeps.Trial, error) {
 		names := make([]string, len(indices))
 		for i, index := range indices {
@@ -210,8 +210,8 @@ func recordsOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) fun
 	}
 }
 
-// pictures lists the artifacts of the trials whose names match one of the patterns.
-func pictures(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, rows []results.Row, patterns []string) (list []figures.File, err error) {
+// matchingArtifacts lists the artifacts of the trials whose names match one of the patterns.
+func matchingArtifacts(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, rows []results.Row, patterns []string) (list []figures.File, err error) {
 	artifacts, err := cl.Artifacts(ctx, string(st.ID), "")
 	if err != nil {
 		return nil, err
@@ -221,15 +221,15 @@ func pictures(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, rows
 		wanted[rows[i].Index] = true
 	}
 	for _, x := range artifacts {
-		if wanted[x.Index] && !x.IsReplaced() && slices.ContainsFunc(patterns, func(pattern string) bool { return named(x.Name, pattern) }) {
+		if wanted[x.Index] && !x.IsReplaced() && slices.ContainsFunc(patterns, func(pattern string) bool { return matchesArtifactName(x.Name, pattern) }) {
 			list = append(list, figures.File{Index: x.Index, Artifact: x.Artifact})
 		}
 	}
 	return list, nil
 }
 
-// openArtifact reads artifacts.
-func openArtifact(ctx context.Context, cl *home.Client) func(figures.File) ([]byte, error) {
+// artifactReader reads artifacts.
+func artifactReader(ctx context.Context, cl *home.Client) func(figures.File) ([]byte, error) {
 	return func(f figures.File) ([]byte, error) {
 		var b bytes.Buffer
 		if err := cl.ReadArtifact(ctx, f.Artifact, &b); err != nil {
@@ -239,8 +239,8 @@ func openArtifact(ctx context.Context, cl *home.Client) func(figures.File) ([]by
 	}
 }
 
-// claimsFile reads the file that --claims names.
-func (a *commands) claimsFile(name string, s *report.Sweep) (*spec.Spec, error) {
+// readClaimsFile reads the file that --claims names.
+func (a *commands) readClaimsFile(name string, s *report.Sweep) (*spec.Spec, error) {
 	source, err := a.files.ReadSource(name)
 	if err != nil {
 		return nil, err
@@ -257,7 +257,7 @@ func (a *commands) claimsFile(name string, s *report.Sweep) (*spec.Spec, error) 
 
 // writeMarkdown writes the images into a directory beside the report, then the report.
 func (a *commands) writeMarkdown(d report.Document, out string) error {
-	folder := strings.TrimSuffix(out, filepath.Ext(out)) + "-figures"
+	dir := strings.TrimSuffix(out, filepath.Ext(out)) + "-figures"
 	write := func(name string, content []byte) error {
 		if err := os.WriteFile(name, content, 0o644); err != nil { //nolint:gosec // a report is for others to read
 			return fmt.Errorf("%s: cannot write the report: %w", name, console.WithoutPath(err))
@@ -266,26 +266,26 @@ func (a *commands) writeMarkdown(d report.Document, out string) error {
 	}
 	pictures := d.Pictures()
 	if len(pictures) > 0 {
-		if err := os.MkdirAll(folder, 0o755); err != nil { //nolint:gosec // likewise
-			return fmt.Errorf("%s: cannot create the directory for the figures: %w", folder, console.WithoutPath(err))
+		if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // likewise
+			return fmt.Errorf("%s: cannot create the directory for the figures: %w", dir, console.WithoutPath(err))
 		}
 	}
 	for _, p := range pictures {
-		if err := write(filepath.Join(folder, p.File()), p.Data); err != nil {
+		if err := write(filepath.Join(dir, p.File()), p.Data); err != nil {
 			return err
 		}
 	}
-	if err := write(out, d.Markdown(filepath.Base(folder))); err != nil {
+	if err := write(out, d.Markdown(filepath.Base(dir))); err != nil {
 		return err
 	}
 	switch len(pictures) {
 	case 0:
 		a.Note("%s: the report", out)
-		folder = ""
+		dir = ""
 	case 1:
-		a.Note("%s: the report, with a figure in %s", out, folder)
+		a.Note("%s: the report, with a figure in %s", out, dir)
 	default:
-		a.Note("%s: the report, with %d figures in %s", out, len(pictures), folder)
+		a.Note("%s: the report, with %d figures in %s", out, len(pictures), dir)
 	}
-	return a.printIfJSON(written{Path: out, Figures: folder})
+	return a.printIfJSON(writtenFileJSON{Path: out, Figures: dir})
 }

@@ -63,7 +63,7 @@ gets one from its name, so accuracy is maximized. Other columns are minimized. A
 			return app.ExactArgs(1, "one sweep, by name or id")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.printRows(opt.format, func() error { return a.results(cmd.Context(), append(args, app.SplitList(opt.sweeps)...), opt) })
+			return a.printRows(opt.format, func() error { return a.printResults(cmd.Context(), append(args, app.SplitList(opt.sweeps)...), opt) })
 		},
 	}
 	f := cmd.Flags()
@@ -78,7 +78,7 @@ gets one from its name, so accuracy is maximized. Other columns are minimized. A
 	f.StringVar(&opt.pareto, "pareto", "", "list only the Pareto front of these comma-separated `columns`")
 	f.Lookup("pareto").NoOptDefVal = results.Goals
 	f.StringVar(&opt.sweeps, "sweeps", "", "query several `sweeps`: comma-separated names, or patterns such as 'vit-*'")
-	a.addFormat(f, &opt.format)
+	a.addFormatFlags(f, &opt.format)
 	return cmd
 }
 
@@ -105,7 +105,7 @@ func (opt *resultsOptions) question() (q results.Question, err error) {
 	return q, nil
 }
 
-func (a *commands) results(ctx context.Context, names []string, opt resultsOptions) error {
+func (a *commands) printResults(ctx context.Context, names []string, opt resultsOptions) error {
 	format, err := a.parseFormat(opt.format)
 	if err != nil {
 		return err
@@ -119,50 +119,50 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 		return err
 	}
 	defer cl.Close()
-	of, err := a.query.FindSweeps(ctx, cl, names)
+	set, err := a.query.FindSweeps(ctx, cl, names)
 	if err != nil {
 		return err
 	}
-	if len(of.Sweeps) == 1 {
-		a.query.NoteOtherDirectory(ctx, cl, of.Sweeps[0])
+	if len(set.Sweeps) == 1 {
+		a.query.NoteOtherDirectory(ctx, cl, set.Sweeps[0])
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
-	a.warnAboutResults(ctx, cl, of)
-	layout := results.Layout{MaxWidth: width, Empty: fmt.Sprintf("no trial of %s has started yet", of)}
-	if len(of.Files) == 1 {
-		layout.Labels = of.Files[0].Labels
+	a.printQueryWarnings(ctx, cl, set)
+	layout := results.Layout{MaxWidth: width, Empty: fmt.Sprintf("no trial of %s has started yet", set)}
+	if len(set.Files) == 1 {
+		layout.Labels = set.Files[0].Labels
 	}
 	switch {
 	case opt.where != "":
-		layout.Empty = fmt.Sprintf("no trial of %s matches --where '%s'", of, opt.where)
+		layout.Empty = fmt.Sprintf("no trial of %s matches --where '%s'", set, opt.where)
 	case opt.pareto != "":
-		layout.Empty = fmt.Sprintf("no trial of %s has all the numbers that --pareto compares", of)
+		layout.Empty = fmt.Sprintf("no trial of %s has all the numbers that --pareto compares", set)
 	}
 	if q.Grouped() {
-		groups, err := a.queryGroups(ctx, cl, of, q, format, opt)
+		groups, err := a.queryGroups(ctx, cl, set, q, format, opt)
 		if err != nil {
 			return err
 		}
 		return results.WriteGroups(out, format, groups, layout)
 	}
-	w := a.query.NewRowWriter(out, of, format, opt.columns, layout)
+	w := a.query.NewRowWriter(out, set, format, opt.columns, layout)
 	w.AllMetrics = opt.allMetrics
 	if format == results.Table && opt.columns == "" && opt.sweeps != "" {
 		w.Keep, w.DifferentConfig = results.SortColumns(opt.sort), true
 	}
-	if width > 0 && format == results.Table && opt.columns == "" && of.HasAtMost(opt.limit, query.MaxSparklines) {
-		w.Curve = of.Objective()
+	if width > 0 && format == results.Table && opt.columns == "" && set.HasAtMost(opt.limit, query.MaxSparklines) {
+		w.Curve = set.Objective()
 	}
-	if width > 0 && format == results.Table && len(of.Sweeps) == 1 && opt.columns == "" { // a terminal
-		w.Answer = a.query.Conclude(ctx, cl, of.Sweeps[0], "")
+	if width > 0 && format == results.Table && len(set.Sweeps) == 1 && opt.columns == "" { // a terminal
+		w.Answer = a.query.Conclude(ctx, cl, set.Sweeps[0], "")
 	}
 	switch {
 	case w.Answer != nil && w.Answer.Catalog != nil: // the summary has fetched it, so the coordinator supports --all-metrics
 		if !opt.allMetrics {
-			a.noteOmitted(w.Answer.Catalog)
+			a.reportOmittedMetrics(w.Answer.Catalog)
 		}
 	case opt.columns == "" || opt.allMetrics:
-		if err := a.checkOmitted(ctx, cl, of.Sweeps, opt.allMetrics); err != nil {
+		if err := a.checkAllMetricsFlag(ctx, cl, set.Sweeps, opt.allMetrics); err != nil {
 			return err
 		}
 	}
@@ -176,17 +176,17 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 }
 
 // queryGroups returns the groups of --group-by, --agg and --pivot, and prints the notes about them.
-func (a *commands) queryGroups(ctx context.Context, cl *home.Client, of *query.SweepSet, q results.Question, format results.Format, opt resultsOptions) (sweeps.TrialGroups, error) {
+func (a *commands) queryGroups(ctx context.Context, cl *home.Client, set *query.SweepSet, q results.Question, format results.Format, opt resultsOptions) (sweeps.TrialGroups, error) {
 	if q.Agg == "" && opt.pivot != "" {
 		q.Agg = "count()"
-		if o := of.Objective(); o != "" {
+		if o := set.Objective(); o != "" {
 			q.Agg = "mean(best[" + strconv.Quote(o) + "])"
 		}
 	}
-	if opt.agg == "" && len(of.Sweeps) == 1 {
+	if opt.agg == "" && len(set.Sweeps) == 1 {
 		q.Limit = 0 // the summary may change the order
 	}
-	groups, hints, err := cl.QueryGroups(ctx, of.Question(q, ""))
+	groups, hints, err := cl.QueryGroups(ctx, set.Question(q, ""))
 	if err != nil {
 		return groups, err
 	}
@@ -196,8 +196,8 @@ func (a *commands) queryGroups(ctx context.Context, cl *home.Client, of *query.S
 	}
 	chosen := opt.agg != ""
 	complete := !format.Exact() && !(chosen && format == results.Table)
-	if len(of.Sweeps) == 1 && (complete || strings.Contains(strings.Join(groups.Aggregates, " "), "ci(")) {
-		if answer := a.query.Conclude(ctx, cl, of.Sweeps[0], opt.where); answer != nil {
+	if len(set.Sweeps) == 1 && (complete || strings.Contains(strings.Join(groups.Aggregates, " "), "ci(")) {
+		if answer := a.query.Conclude(ctx, cl, set.Sweeps[0], opt.where); answer != nil {
 			var note string
 			groups, note = answer.Groups(groups, analysis.GroupOptions{Chosen: chosen, Sorted: q.Sort != "", Display: complete})
 			hints = append(hints, note)

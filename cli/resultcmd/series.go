@@ -42,17 +42,17 @@ metrics. --metric system prints the trials' resource usage. If a trial had sever
 			if one && opt.trial != "" {
 				return fmt.Errorf("both %s and --trial %s specify a trial\nhint: remove --trial", args[0], opt.trial)
 			}
-			return a.printRows(opt.format, func() error { return a.series(cmd.Context(), sweep, cmp.Or(opt.trial, index), opt) })
+			return a.printRows(opt.format, func() error { return a.printSeries(cmd.Context(), sweep, cmp.Or(opt.trial, index), opt) })
 		},
 	}
 	cmd.Flags().StringVar(&opt.metric, "metric", "", "name of the metric (default all)")
 	cmd.Flags().StringVar(&opt.trial, "trial", "", "one `trial`: its index, its ID or a prefix of it, or best (default all)")
 	cmd.Flags().IntVar(&opt.points, "points", 0, "downsample each curve to at most this many values (default all)")
-	a.addFormat(cmd.Flags(), &opt.format)
+	a.addFormatFlags(cmd.Flags(), &opt.format)
 	return cmd
 }
 
-func (a *commands) series(ctx context.Context, sweep, trial string, opt seriesOptions) error {
+func (a *commands) printSeries(ctx context.Context, sweep, trial string, opt seriesOptions) error {
 	format, err := a.parseFormat(opt.format)
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func (a *commands) series(ctx context.Context, sweep, trial string, opt seriesOp
 	}
 	defer cl.Close()
 	if of, err := a.query.FindSweeps(ctx, cl, []string{sweep}); err == nil && (opt.metric == "" || opt.metric == of.Objective()) {
-		a.warnAboutResults(ctx, cl, of) // the query below reports an unknown sweep
+		a.printQueryWarnings(ctx, cl, of) // the query below reports an unknown sweep
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	layout := results.Layout{MaxWidth: width}
@@ -90,7 +90,7 @@ func (a *commands) series(ctx context.Context, sweep, trial string, opt seriesOp
 		return writeErr
 	}
 	if w == nil {
-		if layout.Empty, err = whyNoPoints(ctx, cl, sweep, opt.metric, trial); err != nil {
+		if layout.Empty, err = explainEmptySeries(ctx, cl, sweep, opt.metric, trial); err != nil {
 			return err
 		}
 		if w, err = results.NewSeriesWriter(out, format, layout); err != nil {
@@ -100,34 +100,34 @@ func (a *commands) series(ctx context.Context, sweep, trial string, opt seriesOp
 	return w.Close()
 }
 
-// whyNoPoints returns the message for a series without points, which says whether points may still come.
-func whyNoPoints(ctx context.Context, cl *home.Client, sweep, metric, trial string) (string, error) {
+// explainEmptySeries returns the message for a series without points, which says whether points may still come.
+func explainEmptySeries(ctx context.Context, cl *home.Client, sweep, metric, trial string) (string, error) {
 	st, err := cl.Sweep(ctx, sweep)
 	if err != nil {
 		return "", err
 	}
-	goesOn, last := !st.State.Terminal() && trial == "", int64(-1)
-	look := func(t *sweeps.Trial) bool {
+	isUnfinished, last := !st.State.Terminal() && trial == "", int64(-1)
+	visit := func(t *sweeps.Trial) bool {
 		if _, isBest := sweeps.CutBest(trial); trial == "" || isBest || trial == strconv.FormatInt(t.Index, 10) || strings.HasPrefix(string(t.ID), trial) {
 			last = t.Index
-			goesOn = goesOn || !t.State.Terminal()
+			isUnfinished = isUnfinished || !t.State.Terminal()
 		}
 		return last < 0
 	}
 	for _, name := range []string{string(st.ID) + "/" + trial, trial} { // a lookup by index or id avoids a scan of all records
 		if found, err := cl.FindTrials(ctx, name); err == nil && last < 0 && len(found) == 1 && found[0].Sweep == st.ID {
-			look(found[0])
+			visit(found[0])
 		}
 	}
 	if last < 0 {
-		err = cl.Trials(ctx, string(st.ID), look)
+		err = cl.Trials(ctx, string(st.ID), visit)
 	}
 	switch {
 	case err != nil:
 		return "", err
 	case last < 0:
 		return "no trial has started yet", nil
-	case goesOn:
+	case isUnfinished:
 		return "no values have been recorded yet", nil
 	case sweeps.IsUsage(metric):
 		return fmt.Sprintf("no %q measurements were recorded: the trials were too short, the worker cannot measure this, or an earlier version of swath ran them", metric), nil

@@ -48,7 +48,7 @@ address ends in a secret, without which other users of this machine cannot open 
 				path = "/sweep/" + url.PathEscape(args[0])
 			}
 			opt.configFile, _ = cmd.Flags().GetString("config") // every command has the flag
-			return a.ui(cmd.Context(), path, opt)
+			return a.openDashboard(cmd.Context(), path, opt)
 		},
 	}
 	server.AddDashboardFlag(cmd.Flags())
@@ -57,7 +57,7 @@ address ends in a secret, without which other users of this machine cannot open 
 	return cmd
 }
 
-func (a *commands) ui(ctx context.Context, path string, opt uiOptions) error {
+func (a *commands) openDashboard(ctx context.Context, path string, opt uiOptions) error {
 	if a.Config.Coordinator != "" && !a.Config.HomeFirst && !home.IsSSH(a.Config.Coordinator) {
 		return fmt.Errorf("the coordinator at %s serves the dashboard on its own machine, at the address that it printed\n"+
 			"hint: reach it with a tunnel, as in `ssh -L 7421:%s HOST`, and open http://127.0.0.1:7421", a.Config.Coordinator, server.DefaultDashboardAddress)

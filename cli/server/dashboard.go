@@ -43,17 +43,17 @@ func (a *Host) AddInsecureFlag(f *pflag.FlagSet) {
 // Dashboard is the HTTP server of the dashboard.
 type Dashboard struct {
 	*Host
-	log      *slog.Logger
-	listenAt string            // as in --http
-	proxyURL string            // as in --http-url
-	listener net.Listener      // since Listen
-	public   *url.URL          // since Listen; nil without a reverse proxy
-	idle     web.Idle          // nil if a coordinator runs in this process
-	url      string            // since build, like the fields below
-	members  *access.Authority // nil if there are none
-	server   *web.Server
-	http     *http.Server
-	peers    *Dashboard // its encrypted twin for other login nodes; nil if there is none
+	log       *slog.Logger
+	listenAt  string            // as in --http
+	proxyURL  string            // as in --http-url
+	listener  net.Listener      // since Listen
+	publicURL *url.URL          // since Listen; nil without a reverse proxy
+	idleHome  web.Idle          // nil if a coordinator runs in this process
+	url       string            // since build, like the fields below
+	authority *access.Authority // nil if there are none
+	server    *web.Server
+	http      *http.Server
+	peers     *Dashboard // its encrypted twin for other login nodes; nil if there is none
 }
 
 func (a *Host) newDashboard(log *slog.Logger) *Dashboard {
@@ -71,7 +71,7 @@ func (p *Dashboard) Listen() error {
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
 		return fmt.Errorf("--http %s: the port must be a number up to 65535", wanted)
 	}
-	if err := p.readPublic(host); err != nil {
+	if err := p.parseProxyURL(host); err != nil {
 		return err
 	}
 	if p.listener, err = net.Listen("tcp", wanted); err == nil {
@@ -91,8 +91,8 @@ func (p *Dashboard) Listen() error {
 	return nil
 }
 
-// readPublic checks --http-url. host is that of --http.
-func (p *Dashboard) readPublic(host string) error {
+// parseProxyURL checks --http-url. host is that of --http.
+func (p *Dashboard) parseProxyURL(host string) error {
 	if p.proxyURL == "" {
 		return nil
 	}
@@ -101,7 +101,7 @@ func (p *Dashboard) readPublic(host string) error {
 	if !isHTTP || u.Host == "" || u.RawQuery+u.Fragment != "" {
 		return fmt.Errorf("--http-url %s: expected an address such as https://hub.example/user/anna/proxy/7421", p.proxyURL)
 	}
-	p.public = u
+	p.publicURL = u
 	if !isLoopback(host) {
 		p.Note("note: the connection between the reverse proxy and the dashboard is not encrypted")
 	}
@@ -109,10 +109,10 @@ func (p *Dashboard) readPublic(host string) error {
 }
 
 // HasMembers reports whether other machines can reach the dashboard, directly or through a reverse proxy. Their browsers need a key.
-func (p *Dashboard) HasMembers() bool { return p.encrypts() || (p.proxyURL != "" && !p.Insecure) }
+func (p *Dashboard) HasMembers() bool { return p.usesTLS() || (p.proxyURL != "" && !p.Insecure) }
 
-// encrypts reports whether the dashboard uses TLS. It leaves that to a reverse proxy, because proxies would not trust its certificate.
-func (p *Dashboard) encrypts() bool {
+// usesTLS reports whether the dashboard uses TLS. It leaves that to a reverse proxy, because proxies would not trust its certificate.
+func (p *Dashboard) usesTLS() bool {
 	host, _, _ := net.SplitHostPort(cmp.Or(p.listenAt, DefaultDashboardAddress)) // Listen reports a malformed address
 	return !isLoopback(host) && !p.Insecure && p.proxyURL == ""
 }
@@ -120,7 +120,7 @@ func (p *Dashboard) encrypts() bool {
 // Serve serves the dashboard of a coordinator in this process, and returns its address.
 func (p *Dashboard) Serve(c *coordinator.Coordinator, members *access.Authority) string {
 	p.serve(c, members)
-	if p.ServesLoginNodes && !p.encrypts() {
+	if p.ServesLoginNodes && !p.usesTLS() {
 		if err := p.serveLoginNodes(c, members); err != nil {
 			p.Warn("swath ui will not work on other machines that share the home: %v", err)
 		}
@@ -129,7 +129,7 @@ func (p *Dashboard) Serve(c *coordinator.Coordinator, members *access.Authority)
 }
 
 func (p *Dashboard) serve(c *coordinator.Coordinator, members *access.Authority) {
-	p.build(members, func(context.Context) (*coordinator.Coordinator, func(), error) { return c, func() {}, nil })
+	p.buildServers(members, func(context.Context) (*coordinator.Coordinator, func(), error) { return c, func() {}, nil })
 	p.start()
 }
 
@@ -145,21 +145,21 @@ func (p *Dashboard) serveLoginNodes(c *coordinator.Coordinator, members *access.
 	return home.SavePeerPage(p.Config.Home, peers.listener.Addr().String())
 }
 
-// build makes the servers of the dashboard. open returns the coordinator to ask, and a function that releases it.
-func (p *Dashboard) build(members *access.Authority, open func(context.Context) (*coordinator.Coordinator, func(), error)) {
+// buildServers makes the servers of the dashboard. open returns the coordinator to ask, and a function that releases it.
+func (p *Dashboard) buildServers(members *access.Authority, open func(context.Context) (*coordinator.Coordinator, func(), error)) {
 	host, _, _ := net.SplitHostPort(p.listenAt) // Listen has checked the address
 	at := p.listener.Addr().String()
 	hosts := append(web.Hostname(), strings.ToLower(host))
 	if name, _, err := net.SplitHostPort(p.Advertise); err == nil {
 		hosts = append(hosts, strings.ToLower(name))
 	}
-	p.members, p.url = members, "http://"+at
+	p.authority, p.url = members, "http://"+at
 	p.server = web.New(web.Options{
-		Open: open, Idle: p.idle, Public: p.public, Prepare: prepare, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
-		OwnAccount: !p.encrypts() && !p.Insecure,
+		Open: open, Idle: p.idleHome, Public: p.publicURL, Prepare: prepareSubmission, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
+		OwnAccount: !p.usesTLS() && !p.Insecure,
 	})
 	p.http = p.server.HTTP()
-	if p.encrypts() {
+	if p.usesTLS() {
 		at = ReachableAddress(at)
 		p.url = "https://" + at
 		name, _, _ := net.SplitHostPort(at)
@@ -169,9 +169,9 @@ func (p *Dashboard) build(members *access.Authority, open func(context.Context) 
 
 // start answers requests, encrypted if other machines can send them.
 func (p *Dashboard) start() {
-	p.http.Handler = web.UnderPrefix(p.public, p.http.Handler)
+	p.http.Handler = web.UnderPrefix(p.publicURL, p.http.Handler)
 	serve := p.http.Serve
-	if p.encrypts() {
+	if p.usesTLS() {
 		serve = func(l net.Listener) error { return p.http.ServeTLS(l, "", "") }
 	}
 	go func() {
@@ -193,7 +193,7 @@ func (p *Dashboard) Address(path string) string {
 	if p == nil {
 		return ""
 	}
-	key, err := p.key()
+	key, err := p.createKeyFragment()
 	if err != nil {
 		p.Warn("cannot create a token for the dashboard, so only browsers that are already authenticated can open it: %v", err)
 		return ""
@@ -201,27 +201,27 @@ func (p *Dashboard) Address(path string) string {
 	if strings.HasPrefix(key, TokenFragment) {
 		path = cmp.Or(path, "/")
 	}
-	return p.base() + path + key
+	return p.baseURL() + path + key
 }
 
-// base is the address at which the user's browser reaches the dashboard.
-func (p *Dashboard) base() string {
-	if p.public != nil {
-		return p.public.String()
+// baseURL is the address at which the user's browser reaches the dashboard.
+func (p *Dashboard) baseURL() string {
+	if p.publicURL != nil {
+		return p.publicURL.String()
 	}
 	return p.url
 }
 
-// key returns the end of the dashboard's address: a token, with which a browser joins. It is empty if the dashboard knows its owner by
+// createKeyFragment returns the end of the dashboard's address: a token, with which a browser joins. It is empty if the dashboard knows its owner by
 // the account.
-func (p *Dashboard) key() (string, error) {
+func (p *Dashboard) createKeyFragment() (string, error) {
 	switch {
-	case p.members == nil || (!p.HasMembers() && access.KnowsAccounts(p.listener)):
+	case p.authority == nil || (!p.HasMembers() && access.KnowsAccounts(p.listener)):
 		return "", nil
 	case !p.PrintsTokens():
 		return keyWithheld, nil
 	}
-	_, secret, err := p.members.CreateToken(sweeps.JoinToken{Role: sweeps.RoleAdmin}, TokenLifetime)
+	_, secret, err := p.authority.CreateToken(sweeps.JoinToken{Role: sweeps.RoleAdmin}, TokenLifetime)
 	return TokenFragment + secret, err
 }
 
@@ -243,9 +243,9 @@ func (p *Dashboard) Close() {
 	_ = p.http.Close() // nothing is lost with an answer that was not read
 }
 
-// prepare checks a submission from the dashboard, as submit does. Unlike submit, the dashboard uploads no copy of the
+// prepareSubmission checks a submission from the dashboard, as submit does. Unlike submit, the dashboard uploads no copy of the
 // program's directory, and its user is told so.
-func prepare(sub *sweeps.Submission) (notes []string, err error) {
+func prepareSubmission(sub *sweeps.Submission) (notes []string, err error) {
 	s, plan, err := spec.Read(sub.Source, sub.File)
 	if err != nil {
 		return nil, err

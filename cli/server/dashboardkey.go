@@ -45,7 +45,7 @@ func DashboardLink(ctx context.Context, a *app.App, base string) string {
 	if !needsKey(a, base) {
 		return base
 	}
-	if !inJournal() {
+	if !logsToJournal() {
 		if key, err := DashboardKey(ctx, a, base); err == nil { // otherwise, swath ui reports the error
 			return base + "/" + key
 		}

@@ -14,8 +14,8 @@ import (
 	"swath/worker"
 )
 
-// sharedHome returns [worker.Config].SharedHome. The launcher's home must be that of the job's coordinator, which must collect results.
-func sharedHome() func(coordinatorID string) string {
+// sharedHomeResolver returns [worker.Config].SharedHome. The launcher's home must be that of the job's coordinator, which must collect results.
+func sharedHomeResolver() func(coordinatorID string) string {
 	dir := launch.LauncherHome()
 	if dir == "" {
 		return nil
@@ -42,7 +42,7 @@ func (a *Host) CollectHandovers(ctx context.Context, s *home.Server, log *slog.L
 				}
 				seen[dir] = true
 				wg.Go(func() {
-					if err := a.collect(ctx, s, root, dir, log); err != nil {
+					if err := a.collectHandover(ctx, s, root, dir, log); err != nil {
 						log.Error("cannot collect the results that a job has left", "dir", dir, "err", err)
 					}
 				})
@@ -59,7 +59,7 @@ func (a *Host) CollectHandovers(ctx context.Context, s *home.Server, log *slog.L
 	}
 }
 
-func (a *Host) collect(ctx context.Context, s *home.Server, root, dir string, log *slog.Logger) error {
+func (a *Host) collectHandover(ctx context.Context, s *home.Server, root, dir string, log *slog.Logger) error {
 	cl, err := s.Client()
 	if err != nil {
 		return err

@@ -101,8 +101,8 @@ func (m Machine) SlotsToFillGPUs(needs sweeps.Resources) int {
 	return min(parts/needs.GPUCount(), int(m.total.CPUs))
 }
 
-// worker returns the machine as the dispatcher would see it, with this number of slots.
-func (m Machine) worker(slots int) sweeps.Worker {
+// asWorker returns the machine as the dispatcher would see it, with this number of slots.
+func (m Machine) asWorker(slots int) sweeps.Worker {
 	w := sweeps.Worker{Slots: slots, Total: m.total, Labels: m.labels, Features: sweeps.Features()}
 	for _, d := range m.GPUs.Devices {
 		w.GPUs = append(w.GPUs, d.GPU)
@@ -117,32 +117,32 @@ func (m Machine) CheckFits(f *sweepfile.File, slots int) error {
 		return fmt.Errorf("%w: %s: each trial needs %d machines, but swath run uses only this one\nhint: "+
 			"submit the sweep to a coordinator that has enough workers", sweeps.ErrInvalid, file, n)
 	}
-	w := m.worker(slots)
+	w := m.asWorker(slots)
 	for _, r := range f.Spec.Requirements() {
 		if !r.Met(w) {
 			return fmt.Errorf("%w: %s: its trials require %s, which this machine does not satisfy\nhint: %s, %s", sweeps.ErrInvalid, file, r,
-				cmp.Or(r.Remedy(), "add a label with --label NAME=VALUE"), orSubmit)
+				cmp.Or(r.Remedy(), "add a label with --label NAME=VALUE"), submitHint)
 		}
 	}
-	unfit := m.unfit(f)
+	unfit := m.oversizedRequests(f)
 	if len(unfit) < len(f.Requests()) {
 		return nil
 	}
-	return fmt.Errorf("%w: %s: a trial needs %s", sweeps.ErrInvalid, file, m.shortage(unfit[0], runtime.GOOS))
+	return fmt.Errorf("%w: %s: a trial needs %s", sweeps.ErrInvalid, file, m.describeShortage(unfit[0], runtime.GOOS))
 }
 
 // UnfitWarning returns a warning if some trials of the sweep are too large for this machine, or else "".
 func (m Machine) UnfitWarning(f *sweepfile.File) string {
-	unfit := m.unfit(f)
+	unfit := m.oversizedRequests(f)
 	if len(unfit) == 0 {
 		return ""
 	}
-	return "some configurations cannot run here, because they need " + m.shortage(unfit[0], runtime.GOOS)
+	return "some configurations cannot run here, because they need " + m.describeShortage(unfit[0], runtime.GOOS)
 }
 
-// unfit returns the requests of the sweep that this machine cannot satisfy.
-func (m Machine) unfit(f *sweepfile.File) (list []sweeps.Resources) {
-	w := m.worker(1)
+// oversizedRequests returns the requests of the sweep that this machine cannot satisfy.
+func (m Machine) oversizedRequests(f *sweepfile.File) (list []sweeps.Resources) {
+	w := m.asWorker(1)
 	for _, needs := range f.Requests() {
 		if asked, _ := w.Lacks(needs); asked != "" {
 			list = append(list, needs)
@@ -151,12 +151,12 @@ func (m Machine) unfit(f *sweepfile.File) (list []sweeps.Resources) {
 	return list
 }
 
-// orSubmit ends the hints about what this machine lacks.
-const orSubmit = "or submit the sweep to a coordinator whose workers have it"
+// submitHint ends the hints about what this machine lacks.
+const submitHint = "or submit the sweep to a coordinator whose workers have it"
 
-// shortage says what the machine lacks for a request, with a hint.
-func (m Machine) shortage(needs sweeps.Resources, goos string) string {
-	asked, has := m.worker(1).Lacks(needs)
+// describeShortage says what the machine lacks for a request, with a hint.
+func (m Machine) describeShortage(needs sweeps.Resources, goos string) string {
+	asked, has := m.asWorker(1).Lacks(needs)
 	remedy := "request less in `resources`"
 	switch {
 	case !m.total.Fits(sweeps.Resources{CPUs: needs.CPUs}):
@@ -170,5 +170,5 @@ func (m Machine) shortage(needs sweeps.Resources, goos string) string {
 	case m.GPUs.Note != "":
 		has += " (" + m.GPUs.Note + ")"
 	}
-	return fmt.Sprintf("%s, but this machine has %s\nhint: %s, %s", asked, has, remedy, orSubmit)
+	return fmt.Sprintf("%s, but this machine has %s\nhint: %s, %s", asked, has, remedy, submitHint)
 }

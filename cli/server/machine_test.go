@@ -34,8 +34,8 @@ func TestSlotsThatFillTheGPUs(t *testing.T) {
 	}
 }
 
-// TestTheUserKnowsTheMachineBetter: what is offered is what was said, and the slots follow it.
-func TestTheUserKnowsTheMachineBetter(t *testing.T) {
+// TestSettingsOverrideDetectedResources: what is offered is what was said, and the slots follow it.
+func TestSettingsOverrideDetectedResources(t *testing.T) {
 	t.Setenv("PATH", t.TempDir()) // no GPU
 	a := NewHost(&app.App{Config: config.Config{CPUs: 2.5, Memory: 3 << 30, Slots: 4}})
 	m, err := a.ThisMachine(t.Context())
@@ -62,7 +62,7 @@ func TestShortageNamesTheFlagThatHelps(t *testing.T) {
 		{sweeps.Resources{GPUMemory: 1 << 30}, "darwin", "without gpu_memory"},
 		{sweeps.Resources{GPUs: 1}, "linux", "hint: request less in `resources`, or submit"},
 	} {
-		if got := m.shortage(c.needs, c.goos); !strings.Contains(got, c.want) {
+		if got := m.describeShortage(c.needs, c.goos); !strings.Contains(got, c.want) {
 			t.Errorf("%v on %s: got %q, want %q", c.needs, c.goos, got, c.want)
 		}
 	}

@@ -20,7 +20,7 @@ import (
 // address and the token. configFile is the value of --config.
 func (a *Host) ServeRecords(ctx context.Context, configFile string, show func(url, key string)) error {
 	p := a.newDashboard(a.Logger(a.Stderr, slog.LevelWarn))
-	if p.encrypts() {
+	if p.usesTLS() {
 		return fmt.Errorf("--http %s: swath ui serves only this machine\nhint: "+
 			"for other machines, `swath coordinator --http %s` serves a dashboard with authentication", a.Config.HTTP, a.Config.HTTP)
 	}
@@ -41,23 +41,23 @@ func (a *Host) ServeRecords(ctx context.Context, configFile string, show func(ur
 	idle := &idleHome{Records: records, host: a, configFile: configFile, ctx: ctx}
 	defer idle.runs.Wait()
 	defer stop()
-	p.idle = idle
-	p.build(members, records.Open)
-	key, err := p.key()
+	p.idleHome = idle
+	p.buildServers(members, records.Open)
+	key, err := p.createKeyFragment()
 	if err != nil {
 		return err
 	}
-	p.http.Handler = orRunning(a.Config.Home, p.server)
+	p.http.Handler = forwardIfCoordinatorRuns(a.Config.Home, p.server)
 	p.start()
 	a.Note("no coordinator is running on the home %s; the dashboard shows its stored sweeps until you press Ctrl-C", a.Config.Home)
-	show(p.base(), key)
+	show(p.baseURL(), key)
 	<-ctx.Done()
 	return nil
 }
 
-// orRunning forwards requests to the dashboard of a coordinator that has started on the home meanwhile. The coordinator takes them for
+// forwardIfCoordinatorRuns forwards requests to the dashboard of a coordinator that has started on the home meanwhile. The coordinator takes them for
 // this user's, so those of others are not forwarded.
-func orRunning(dir string, records *web.Server) http.Handler {
+func forwardIfCoordinatorRuns(dir string, records *web.Server) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		base := home.PageAddress(dir)
 		if base == "" || !records.Trusts(r) {
@@ -73,7 +73,7 @@ func orRunning(dir string, records *web.Server) http.Handler {
 			records.ServeHTTP(w, r)
 			return
 		}
-		proxy := forward(to, http.DefaultTransport)
+		proxy := newReverseProxy(to, http.DefaultTransport)
 		proxy.Rewrite = func(p *httputil.ProxyRequest) {
 			p.SetURL(to) // with its Host, because the coordinator may not know that of a reverse proxy
 			if p.In.Header.Get("Origin") == "http://"+p.In.Host {

@@ -67,7 +67,7 @@ func (a *Host) relayDashboard(ctx context.Context) error {
 	}
 	records := home.NewRecords(dir)
 	defer records.Close()
-	stored := web.New(web.Options{Open: records.Open, Prepare: prepare, Home: dir, WorkDir: a.Config.WorkDir, Version: a.Version})
+	stored := web.New(web.Options{Open: records.Open, Prepare: prepareSubmission, Home: dir, WorkDir: a.Config.WorkDir, Version: a.Version})
 	defer stored.Close()
 	if err := launch.Greet(a.Stdout, g); err != nil {
 		return err
@@ -85,7 +85,7 @@ func (a *Host) relayDashboard(ctx context.Context) error {
 		}
 		forwardToOwnDashboard(dir, w, r)
 	})
-	_ = server.Serve(&oneConn{conn: launch.StreamConn(a.Stdin, a.Stdout, done)}) // it returns once it has accepted the connection
+	_ = server.Serve(&singleConnListener{conn: launch.StreamConn(a.Stdin, a.Stdout, done)}) // it returns once it has accepted the connection
 	<-ctx.Done()
 	return nil
 }
@@ -96,17 +96,17 @@ func forwardToOwnDashboard(dir string, w http.ResponseWriter, r *http.Request) {
 		web.Unavailable(w, r, err)
 		return
 	}
-	forward(to, &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).ServeHTTP(w, r)
+	newReverseProxy(to, &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).ServeHTTP(w, r)
 }
 
-// oneConn is a listener that has a single connection.
-type oneConn struct {
+// singleConnListener is a listener that has a single connection.
+type singleConnListener struct {
 	conn     net.Conn
 	accepted bool
 }
 
 // Accept implements [net.Listener].
-func (l *oneConn) Accept() (net.Conn, error) {
+func (l *singleConnListener) Accept() (net.Conn, error) {
 	if l.accepted {
 		return nil, net.ErrClosed
 	}
@@ -115,13 +115,13 @@ func (l *oneConn) Accept() (net.Conn, error) {
 }
 
 // Close implements [net.Listener].
-func (l *oneConn) Close() error { return nil }
+func (l *singleConnListener) Close() error { return nil }
 
 // Addr implements [net.Listener].
-func (l *oneConn) Addr() net.Addr { return l.conn.LocalAddr() }
+func (l *singleConnListener) Addr() net.Addr { return l.conn.LocalAddr() }
 
-// forward returns a proxy to a dashboard. It keeps the Host header, which the dashboard compares with the origin of a request.
-func forward(to *url.URL, transport http.RoundTripper) *httputil.ReverseProxy {
+// newReverseProxy returns a proxy to a dashboard. It keeps the Host header, which the dashboard compares with the origin of a request.
+func newReverseProxy(to *url.URL, transport http.RoundTripper) *httputil.ReverseProxy {
 	return &httputil.ReverseProxy{
 		Rewrite:       func(p *httputil.ProxyRequest) { p.SetURL(to); p.Out.Host = p.In.Host },
 		Transport:     transport,
@@ -196,7 +196,7 @@ func (a *Host) ServeRemote(ctx context.Context, m home.Remote, show func(url, ke
 		return conn, err
 	}}
 	defer transport.CloseIdleConnections()
-	p.serveProxy(ctx, m.Address(), forward(&url.URL{Scheme: "http", Host: "relay"}, transport), show)
+	p.serveProxy(ctx, m.Address(), newReverseProxy(&url.URL{Scheme: "http", Host: "relay"}, transport), show)
 	if err := link.Err(); errors.Is(err, launch.ErrRejected) {
 		return err
 	}

@@ -20,19 +20,19 @@ var DefaultLease = coordinator.DefaultDispatch().Lease
 const TokenLifetime = 24 * time.Hour
 
 // PrintsTokens reports whether servers may print tokens when they start.
-func (a *Host) PrintsTokens() bool { return !a.HideTokens && !inJournal() }
+func (a *Host) PrintsTokens() bool { return !a.HideTokens && !logsToJournal() }
 
-// inJournal reports whether systemd records this process's output. Many users may be able to read the journal, so
+// logsToJournal reports whether systemd records this process's output. Many users may be able to read the journal, so
 // tokens must not be printed.
-func inJournal() bool {
+func logsToJournal() bool {
 	_, inode, _ := strings.Cut(os.Getenv("JOURNAL_STREAM"), ":")
 	to, _ := os.Readlink("/proc/self/fd/2") // empty on other systems
 	stderrIsJournal := inode != "" && to == "socket:["+inode+"]"
 	return os.Getenv("NOTIFY_SOCKET") != "" || stderrIsJournal
 }
 
-// closeHome makes an earlier version's home inaccessible to other accounts, unless users work in the directory itself.
-func (a *Host) closeHome() {
+// makeHomePrivate makes an earlier version's home inaccessible to other accounts, unless users work in the directory itself.
+func (a *Host) makeHomePrivate() {
 	if dir, _ := os.Getwd(); dir == a.Config.Home {
 		return
 	}
@@ -62,7 +62,7 @@ func (a *Host) Serve(listen string, members bool, log *slog.Logger, dormant func
 	}
 	s, err := home.Serve(a.Config.Home, o)
 	if err == nil {
-		a.closeHome()
+		a.makeHomePrivate()
 	}
 	return s, p, err
 }

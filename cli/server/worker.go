@@ -46,32 +46,32 @@ func (a *Host) StartWorker(ctx context.Context, s *home.Server, m Machine, log *
 
 // WorkerLimits specify when a worker exits automatically. Zero means never.
 type WorkerLimits struct {
-	Refused time.Duration // after being refused for so long, because another agent runs as this worker
-	Idle    time.Duration // after so long without a trial
-	until   time.Time     // when the machine is taken away: no trial begins that takes longer
-	lent    time.Duration // how long the machine is there in all
+	Refused          time.Duration // after being refused for so long, because another agent runs as this worker
+	Idle             time.Duration // after so long without a trial
+	allocationEnd    time.Time     // when the machine is taken away: no trial begins that takes longer
+	allocationLength time.Duration // how long the machine is there in all
 }
 
 // NewAgent creates a worker that connects to the coordinator through cl.
-func (a *Host) NewAgent(cl *home.Client, m Machine, log *slog.Logger, ends WorkerLimits, ready func(sweeps.WorkerID)) (*worker.Agent, error) {
+func (a *Host) NewAgent(cl *home.Client, m Machine, log *slog.Logger, limits WorkerLimits, ready func(sweeps.WorkerID)) (*worker.Agent, error) {
 	binary, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find the swath binary, which runs the built-in trainers: %w", err)
 	}
-	defer a.closeHome()
+	defer a.makeHomePrivate()
 	return worker.New(worker.Config{
 		Home: a.Config.Home, Name: a.Config.Name, Slots: a.Config.Slots, Resources: m.total, Processor: capacity.Processor(), GPUs: m.GPUs, Labels: m.labels, OwnGPU: m.ownGPU,
 		Address: m.Address, WorkDir: a.Config.WorkDir, WorkDirChosen: a.Config.WorkDirChosen, DataDir: a.Config.Data, DataQuota: a.Config.DataQuota, Lacks: sweepfile.MissingDataset(a.Config.Data),
 		Temporary: launch.IsJobScratch(a.Config.Home, os.Getenv), Launched: launch.Launched(), InRun: a.inRun, CoordinatorID: a.CoordinatorID,
-		SharedHome: sharedHome(),
+		SharedHome: sharedHomeResolver(),
 		Binary:     binary, Grace: a.Config.Grace, LowDisk: a.DiskReserveCheck(), DiskFull: a.DiskFull,
 		Dial:     func(ctx context.Context) (worker.Session, error) { return cl.Session(ctx) },
 		Log:      log,
 		OnReady:  ready,
-		GiveUp:   ends.Refused,
-		IdleExit: ends.Idle,
-		Until:    ends.until,
-		Lent:     ends.lent,
+		GiveUp:   limits.Refused,
+		IdleExit: limits.Idle,
+		Until:    limits.allocationEnd,
+		Lent:     limits.allocationLength,
 
 		Locator: cl, BetweenWorkers: cl.BetweenWorkers(),
 		Transfer: cl, CheckpointEvery: a.Config.CheckpointEvery, Gatherer: cl,
@@ -83,11 +83,11 @@ func (a *Host) NewAgent(cl *home.Client, m Machine, log *slog.Logger, ends Worke
 // Allocation returns the time limits of this machine, as set by the user or by Slurm.
 func (a *Host) Allocation(ctx context.Context) WorkerLimits {
 	if a.Config.TimeLeft > 0 {
-		return WorkerLimits{until: console.Now().Add(a.Config.TimeLeft)}
+		return WorkerLimits{allocationEnd: console.Now().Add(a.Config.TimeLeft)}
 	}
 	end := launch.AllocationEnd(ctx, console.Now())
 	if end.IsZero() {
 		return WorkerLimits{}
 	}
-	return WorkerLimits{until: end, lent: launch.AllocationLength(end, console.Now())}
+	return WorkerLimits{allocationEnd: end, allocationLength: launch.AllocationLength(end, console.Now())}
 }

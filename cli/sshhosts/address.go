@@ -31,7 +31,7 @@ func (a *commands) withFreePort(r coordinatorRequest, last, next home.Start, pro
 		next.Address = freeAddress(net.JoinHostPort(host, "0"), addr)
 		problem = fmt.Sprintf("%s is in use, so the coordinator moves to %s; workers that were started by hand need the new port", addr, next.Address)
 		addr = next.Address
-		next.Flags = flags.with(flagValues{"listen": {addr}})
+		next.Flags = flags.withOverrides(flagValues{"listen": {addr}})
 	}
 	if os.MkdirAll(a.upDir(), 0o700) == nil {
 		_ = os.WriteFile(record, []byte(addr), 0o600) // without it, the port counts as the user's choice
@@ -57,7 +57,7 @@ func (a *commands) withAddress(last, next home.Start, server, running bool) home
 	isExposedByFlag := flags.value("listen") != "" && flags.servesOtherMachines(addr)
 	if server || isExposedByFlag {
 		// The flag has the final port from the start, so that the next request finds nothing to change.
-		next.Flags = flags.with(flagValues{"listen": {freeAddress(addr, addr)}})
+		next.Flags = flags.withOverrides(flagValues{"listen": {freeAddress(addr, addr)}})
 	}
 	return next
 }

@@ -17,15 +17,15 @@ import (
 
 const crontabLine = "@reboot sh ~/.swath/up/boot.sh"
 
-const bootAll = `# Restarts what swath up has started on this machine. Machines may share this directory.
+const mainBootScript = `# Restarts what swath up has started on this machine. Machines may share this directory.
 for script in "$HOME/.swath/up/boot/$(uname -n)"/*.sh; do
 	test -f "$script" && sh "$script" >"$script.log" 2>&1 &
 done
 wait
 `
 
-// bootOne takes the user's shell, a request and a command.
-const bootOne = `# The network, a mount or the coordinator may come up later, so this retries for an hour.
+// processBootScript takes the user's shell, a request and a command.
+const processBootScript = `# The network, a mount or the coordinator may come up later, so this retries for an hour.
 export SHELL=%s
 tries=0
 until printf '%%s\n' %s | %s; do
@@ -54,12 +54,12 @@ func saveBootScript(b launch.Background, request any, words ...string) error {
 		err = os.MkdirAll(filepath.Dir(one), 0o700)
 	}
 	if err == nil {
-		if err = fileio.Replace(all, []byte(bootAll)); errors.Is(err, os.ErrNotExist) {
+		if err = fileio.Replace(all, []byte(mainBootScript)); errors.Is(err, os.ErrNotExist) {
 			err = nil // a container with the same PID has just written it
 		}
 	}
 	if err == nil {
-		script := fmt.Sprintf(bootOne, command.Quoted(os.Getenv("SHELL")), command.Quoted(string(text)), shellWords(words))
+		script := fmt.Sprintf(processBootScript, command.Quoted(os.Getenv("SHELL")), command.Quoted(string(text)), quoteArgs(words))
 		err = fileio.ReplaceSecretly(one, []byte(script))
 	}
 	if err != nil {

@@ -48,8 +48,8 @@ type coordinatorReply struct {
 	Python   string   `json:"python,omitempty"`   // that the jobs find, if it has just been read
 }
 
-// upCoordinator is the coordinator that up starts if none runs.
-func (a *commands) upCoordinator() launch.Background {
+// backgroundCoordinator is the coordinator that up starts if none runs.
+func (a *commands) backgroundCoordinator() launch.Background {
 	return launch.Background{Dir: a.upDir(), Name: "coordinator"}
 }
 
@@ -67,7 +67,7 @@ func (a *commands) coordinatorCommand() *cobra.Command {
 			}
 			reply, err := apply(cmd.Context(), r)
 			if err == nil && reply.Program != "" {
-				err = saveBootScript(a.upCoordinator(), coordinatorRequest{Server: true}, reply.Program, "launch", "coordinator", "--home", a.Config.Home)
+				err = saveBootScript(a.backgroundCoordinator(), coordinatorRequest{Server: true}, reply.Program, "launch", "coordinator", "--home", a.Config.Home)
 			}
 			if err != nil {
 				return err
@@ -90,14 +90,14 @@ func (a *commands) stopCoordinator(ctx context.Context, r coordinatorRequest) (r
 	if reply.Launches && !process.isRunning && hasLiveHolder(a.Config.Home) {
 		reply.Problems = append(reply.Problems, "the coordinator and its jobs keep running, because "+a.unmanagedCause())
 	} else if reply.Launches {
-		defer a.endJobs(ctx, r, &reply)()
+		defer a.suspendLauncher(ctx, r, &reply)()
 	}
 	err = process.stop(ctx)
 	if err == nil && process.isRunning {
 		home.ExpectNoRestart(a.Config.Home)
 		reply.Change = coordinatorStopped
 	}
-	return reply, errors.Join(err, removeBootScript(a.upCoordinator()))
+	return reply, errors.Join(err, removeBootScript(a.backgroundCoordinator()))
 }
 
 // hasLiveHolder reports whether a process uses the home. A coordinator that has just died on another machine does not count.
@@ -122,14 +122,14 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	}
 	running := process.isRunning
 	last := home.LastStart(dir)
-	next := home.Start{Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: flagValues(last.Flags).with(r.Flags.withAbsolutePaths())}
+	next := home.Start{Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: flagValues(last.Flags).withOverrides(r.Flags.withAbsolutePaths())}
 	if !running {
 		switch other, err := a.Config.OnHome(ctx, home.ToChange); { // after a crash, this waits for the home's lock to expire
 		case err != nil:
 			return reply, err
 		case other != nil:
 			other.Close()
-			return coordinatorReply{Problems: a.unmanagedProblems(last, next), Launches: flagValues(last.Flags).launches()}, nil
+			return coordinatorReply{Problems: a.unmanagedProblems(last, next), Launches: flagValues(last.Flags).hasLauncher()}, nil
 		}
 	}
 	if file := flagValues(next.Flags).value("config"); file != "" && fileio.Existing(file) != file {
@@ -143,7 +143,7 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	if problem != "" {
 		reply.Problems = append(reply.Problems, problem)
 	}
-	reply.Launches = flagValues(next.Flags).launches()
+	reply.Launches = flagValues(next.Flags).hasLauncher()
 	r.Server = r.Server || reply.Launches // jobs connect directly
 	next, problem = a.withFreePort(r, last, next, process)
 	if problem != "" {
@@ -167,7 +167,7 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	if running && !next.Binary.Exists() {
 		return reply, fmt.Errorf("cannot restart the coordinator with other flags, because its binary has been replaced: %s", problem)
 	}
-	if process.elsewhere != nil { // it moves here, where its port may be taken
+	if process.remoteHolder != nil { // it moves here, where its port may be taken
 		next, problem = a.withFreePort(r, last, next, coordinatorProcess{})
 		reply.Flags = flagValues(next.Flags).String()
 		if problem != "" {
@@ -177,13 +177,13 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	if err := process.checkRestart(next.Address); err != nil {
 		return reply, err
 	}
-	if flagValues(last.Flags).launches() && !reply.Launches { // swath down would no longer know of them
-		defer a.endJobs(ctx, r, &reply)()
+	if flagValues(last.Flags).hasLauncher() && !reply.Launches { // swath down would no longer know of them
+		defer a.suspendLauncher(ctx, r, &reply)()
 	}
 	var login []string
-	if r.remote && (reply.Launches || flagValues(last.Flags).launches()) {
+	if r.remote && (reply.Launches || flagValues(last.Flags).hasLauncher()) {
 		var report loginReport
-		login, report = readLogin(ctx, "")
+		login, report = readLoginEnv(ctx, "")
 		reply.Python, reply.Problems = report.Python, append(reply.Problems, report.Problems...)
 	}
 	if !running {
@@ -229,8 +229,8 @@ func withoutDowngrade(last, next home.Start, running bool) (_ home.Start, proble
 func (a *commands) replaceCoordinator(ctx context.Context, process coordinatorProcess, last, next home.Start, login []string) error {
 	ctx = context.WithoutCancel(ctx) // an interruption must not leave the home without a coordinator
 	if err := process.stop(ctx); err != nil {
-		if process.elsewhere != nil { // it must not stop at some later time, when nobody restarts it
-			err = errors.Join(err, home.WithdrawStop(a.Config.Home, *process.elsewhere))
+		if process.remoteHolder != nil { // it must not stop at some later time, when nobody restarts it
+			err = errors.Join(err, home.WithdrawStop(a.Config.Home, *process.remoteHolder))
 		}
 		return err
 	}
@@ -250,14 +250,14 @@ func (a *commands) replaceCoordinator(ctx context.Context, process coordinatorPr
 
 // startCoordinator starts a coordinator with the variables of a login, or else with those of this process.
 func (a *commands) startCoordinator(ctx context.Context, s home.Start, login []string) (err error) {
-	b := a.upCoordinator()
+	b := a.backgroundCoordinator()
 	if fileio.Exists(s.Dir) {
 		b.WorkDir = s.Dir
 	}
 	command := append([]string{s.Binary.Path, "coordinator", "--home", a.Config.Home, "--json", "--hide-tokens"}, flagValues(s.Flags).args()...)
 	env := []string{"SWATH_LISTEN=" + s.Address} // unlike a flag, it is not kept
 	if login != nil {
-		_, err = startInLogin(ctx, b, command, login, env)
+		_, err = startWithLoginEnv(ctx, b, command, login, env)
 	} else {
 		_, err = b.Start(ctx, command, env)
 	}
@@ -267,10 +267,10 @@ func (a *commands) startCoordinator(ctx context.Context, s home.Start, login []s
 	return nil
 }
 
-// noteCoordinator reports what has happened to the coordinator at an address.
-func (a *commands) noteCoordinator(reply coordinatorReply, addr, dir string) {
+// reportCoordinatorChange reports what has happened to the coordinator at an address.
+func (a *commands) reportCoordinatorChange(reply coordinatorReply, addr, dir string) {
 	trials := "; running trials continue"
-	if reply.Canceled > 0 { // noteJobs says what happens to them
+	if reply.Canceled > 0 { // reportCanceledJobs says what happens to them
 		trials = ""
 	}
 	switch reply.Change {
@@ -292,5 +292,5 @@ func (a *commands) noteCoordinator(reply coordinatorReply, addr, dir string) {
 	if reply.Launches && reply.Python != "" {
 		a.Note("Python of the jobs, unless the sweep file has a setup: %s", reply.Python)
 	}
-	a.noteJobs(reply)
+	a.reportCanceledJobs(reply)
 }

@@ -56,8 +56,8 @@ func givenFlags(line, own *pflag.FlagSet) flagValues {
 
 func (v flagValues) value(name string) string { return strings.Join(v[name], ",") }
 
-// with returns the flags after some have been given again. An empty value removes a flag.
-func (v flagValues) with(given flagValues) flagValues {
+// withOverrides returns the flags after some have been given again. An empty value removes a flag.
+func (v flagValues) withOverrides(given flagValues) flagValues {
 	all := flagValues{}
 	maps.Copy(all, v)
 	maps.Copy(all, given)
@@ -118,7 +118,7 @@ func (v flagValues) String() string {
 	if args := v[launchArgFlag]; len(args) > 0 {
 		words = slices.Concat(words, []string{"--"}, args)
 	}
-	return shellWords(words)
+	return quoteArgs(words)
 }
 
 // RecordStart records how the coordinator in this process was started.

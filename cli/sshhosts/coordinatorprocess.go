@@ -15,22 +15,22 @@ import (
 
 // coordinatorProcess is the coordinator that swath up has started, on this machine or on another one that shares the home.
 type coordinatorProcess struct {
-	background launch.Background
-	home       string
-	isRunning  bool
-	elsewhere  *fileio.Holder // nil unless it is running on another machine
+	background   launch.Background
+	home         string
+	isRunning    bool
+	remoteHolder *fileio.Holder // nil unless it is running on another machine
 }
 
 // findCoordinator asks the home's lease about other machines, because each of them may have its own locks.
 func (a *commands) findCoordinator() (c coordinatorProcess, err error) {
-	c = coordinatorProcess{background: a.upCoordinator(), home: a.Config.Home}
+	c = coordinatorProcess{background: a.backgroundCoordinator(), home: a.Config.Home}
 	if p, isElsewhere := c.background.Elsewhere(); isElsewhere {
 		isHolder := func(h fileio.Holder) bool { return h.PID == p.PID && h.Place == p.Boot }
 		if !isHolder(fileio.LastHolder(c.home)) {
 			return c, nil
 		}
 		if h, isAlive := fileio.LiveHolder(c.home); isAlive && isHolder(h) {
-			c.isRunning, c.elsewhere = true, &h
+			c.isRunning, c.remoteHolder = true, &h
 		}
 		return c, nil
 	}
@@ -43,10 +43,10 @@ func (a *commands) findCoordinator() (c coordinatorProcess, err error) {
 
 // checkStop returns an error if stop cannot work. Callers ask before they cancel the coordinator's jobs.
 func (c coordinatorProcess) checkStop() error {
-	if c.elsewhere == nil {
+	if c.remoteHolder == nil {
 		return nil
 	}
-	return home.CheckStopFile(c.home, *c.elsewhere)
+	return home.CheckStopFile(c.home, *c.remoteHolder)
 }
 
 // checkRestart returns an error if a running coordinator could be stopped, but not started again on this machine at an address.
@@ -55,10 +55,10 @@ func (c coordinatorProcess) checkRestart(addr string) error {
 		return nil
 	}
 	err := errors.Join(c.checkStop(), home.CheckSpace(c.home))
-	if err == nil && c.elsewhere != nil {
-		sharesNetwork := freeAddress(net.JoinHostPort(c.elsewhere.Machine, "0"), "") != "" // then it has the port itself, as in a container
+	if err == nil && c.remoteHolder != nil {
+		sharesNetwork := freeAddress(net.JoinHostPort(c.remoteHolder.Machine, "0"), "") != "" // then it has the port itself, as in a container
 		if !sharesNetwork && freeAddress(addr, "") == "" {
-			err = fmt.Errorf("%w: this machine cannot listen on %s\nhint: repeat this command on %s, or with another --listen", sweeps.ErrInvalid, addr, c.elsewhere.Machine)
+			err = fmt.Errorf("%w: this machine cannot listen on %s\nhint: repeat this command on %s, or with another --listen", sweeps.ErrInvalid, addr, c.remoteHolder.Machine)
 		}
 	}
 	if err != nil {
@@ -70,8 +70,8 @@ func (c coordinatorProcess) checkRestart(addr string) error {
 // stop ends the coordinator, if it is running, and waits for that.
 func (c coordinatorProcess) stop(ctx context.Context) (err error) {
 	switch {
-	case c.elsewhere != nil:
-		err = home.StopElsewhere(ctx, c.home, *c.elsewhere)
+	case c.remoteHolder != nil:
+		err = home.StopElsewhere(ctx, c.home, *c.remoteHolder)
 	case c.isRunning:
 		_, err = c.background.Stop(ctx, syscall.SIGTERM)
 	}

@@ -44,52 +44,52 @@ still have their ssh options, remote home, idle exit and shared checkpoints, unl
   swath down gpu3
   swath down root@203.0.113.7 -p 22041 --forget`,
 		Args: cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error { return a.down(cmd.Context(), args, opt) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.runDown(cmd.Context(), args, opt) },
 	}
 	cmd.Flags().BoolVar(&opt.forget, "forget", false, "remove hosts from the list even if they are unreachable, and discard their settings")
-	opt.ssh.add(cmd.Flags())
+	opt.ssh.addFlags(cmd.Flags())
 	return a.WithJSON("one line per host, and one for the coordinator", cmd)
 }
 
-func (a *commands) down(ctx context.Context, args []string, opt downOptions) error {
-	named, err := opt.ssh.hosts(args)
+func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) error {
+	named, err := opt.ssh.parseHosts(args)
 	if err != nil {
 		return err
 	}
 	names := hostNames(named)
-	list, earlier, err := a.listedAndStoppedHosts()
+	list, stopped, err := a.listedAndStoppedHosts()
 	if err != nil {
 		return err
 	}
-	on, err := a.server()
+	server, err := a.recordedServer()
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		if on != nil && name == on.Host && len(list) == 0 {
+		if server != nil && name == server.Host && len(list) == 0 {
 			continue
 		}
-		if !slices.Contains(hostNames(list), name) && (!opt.forget || !slices.Contains(hostNames(earlier), name)) {
-			return a.unknownHost(name, list)
+		if !slices.Contains(hostNames(list), name) && (!opt.forget || !slices.Contains(hostNames(stopped), name)) {
+			return a.unknownHostError(name, list)
 		}
 	}
-	for _, h := range earlier {
+	for _, h := range stopped {
 		if opt.forget && (len(names) == 0 || slices.Contains(names, h.Host)) {
-			if err := a.discardHost(h, a.stoppedFile(h.Host)); err != nil {
+			if err := a.discardHost(h, a.stoppedHostFile(h.Host)); err != nil {
 				return err
 			}
 		}
 	}
-	repaired, err := a.repairer().Stop(ctx, syscall.SIGTERM) // or it starts the workers again
+	repaired, err := a.repairProcess().Stop(ctx, syscall.SIGTERM) // or it starts the workers again
 	if err != nil {
 		return err
 	}
 	var wg sync.WaitGroup
-	var left sync.Map
-	rented, turns := false, prompts{hosts: len(list)}
+	var remainingHosts sync.Map
+	rented, turns := false, passwordPromptLock{hosts: len(list)}
 	for _, h := range list {
 		if len(names) > 0 && !slices.Contains(names, h.Host) {
-			left.Store(h.Host, true)
+			remainingHosts.Store(h.Host, true)
 			continue
 		}
 		if i := slices.Index(names, h.Host); i >= 0 && named[i].SSH != nil {
@@ -97,15 +97,15 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 		}
 		rented = rented || h.RemoteHome != "" || exitsWhenIdle(h.Args)
 		wg.Go(func() {
-			defer turns.await(ctx, h)()
+			defer turns.acquire(ctx, h)()
 			switch reached, err := a.stopHost(ctx, h, opt.forget); {
 			case err != nil:
-				left.Store(h.Host, true)
-				a.hostFailed(h, "cannot stop the worker", err)
+				remainingHosts.Store(h.Host, true)
+				a.reportHostError(h, "cannot stop the worker", err)
 			case reached:
-				_ = a.PrintResult(object{"host": h.Host, "state": "stopped"}, "%s: stopped", h.Host) // the exit code is about the workers
+				_ = a.PrintResult(jsonObject{"host": h.Host, "state": "stopped"}, "%s: stopped", h.Host) // the exit code is about the workers
 			default:
-				_ = a.PrintResult(object{"host": h.Host, "state": "forgotten"}, "%s: forgotten; it is unreachable, so its worker may still be running", h.Host)
+				_ = a.PrintResult(jsonObject{"host": h.Host, "state": "forgotten"}, "%s: forgotten; it is unreachable, so its worker may still be running", h.Host)
 			}
 		})
 	}
@@ -114,9 +114,9 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 		a.Note("note: a rented machine is billed until you stop it at its provider")
 	}
 	remain := 0
-	left.Range(func(_, _ any) bool { remain++; return true })
+	remainingHosts.Range(func(_, _ any) bool { remain++; return true })
 	if program, err := os.Executable(); err == nil && repaired && remain > 0 {
-		if err := a.keepRepairing(ctx, program); err != nil {
+		if err := a.ensureRepairProcess(ctx, program); err != nil {
 			return err
 		}
 	}
@@ -124,11 +124,11 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 	case ctx.Err() != nil:
 		return app.ErrInterrupted
 	case remain == 0:
-		namesServer := on != nil && slices.Contains(names, on.Host)
+		namesServer := server != nil && slices.Contains(names, server.Host)
 		all := len(names) == 0 || namesServer
 		request := coordinatorRequest{Stop: true, UnlessLaunches: !all}
-		if on != nil {
-			err = a.downServer(ctx, *on, request, opt.forget && all)
+		if server != nil {
+			err = a.stopServerCoordinator(ctx, *server, request, opt.forget && all)
 		} else if wasDown := len(list) == 0 && len(names) == 0; wasDown && opt.forget && home.IsSSH(a.Config.Login()) {
 			err = a.forgetLogin()
 		}
@@ -136,21 +136,21 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 			return err
 		}
 		reply, err := a.stopCoordinator(ctx, request)
-		a.noteJobs(reply)
+		a.reportCanceledJobs(reply)
 		if reply.Change == coordinatorStopped {
-			err = errors.Join(err, a.PrintResult(object{"coordinator": "stopped"}, "coordinator: stopped; its sweeps resume at the next %s", reply.restartCommand()))
-		} else if len(list) == 0 && on == nil && err == nil && reply.Canceled == 0 {
+			err = errors.Join(err, a.PrintResult(jsonObject{"coordinator": "stopped"}, "coordinator: stopped; its sweeps resume at the next %s", reply.restartCommand()))
+		} else if len(list) == 0 && server == nil && err == nil && reply.Canceled == 0 {
 			a.Note("nothing that swath up started is running")
 		}
 		return err
-	case len(names) == 0 || slices.ContainsFunc(names, func(n string) bool { _, ok := left.Load(n); return ok }):
+	case len(names) == 0 || slices.ContainsFunc(names, func(n string) bool { _, ok := remainingHosts.Load(n); return ok }):
 		return app.ExitCode(app.ExitFailed)
 	}
 	return nil
 }
 
-// unknownHost returns the error for a host that is not in the list.
-func (a *commands) unknownHost(name string, list []upHost) error {
+// unknownHostError returns the error for a host that is not in the list.
+func (a *commands) unknownHostError(name string, list []hostRecord) error {
 	for _, h := range list {
 		if rest, ok := strings.CutPrefix(h.Host, sshScheme); ok && (rest == name || strings.HasPrefix(rest, name+":")) {
 			return fmt.Errorf("%w: %s is listed as %s\nhint: use that name, or pass the port with -p", sweeps.ErrNotFound, name, h.Host)
@@ -160,12 +160,12 @@ func (a *commands) unknownHost(name string, list []upHost) error {
 }
 
 // stopHost stops the worker of a host, and removes the host from the list.
-func (a *commands) stopHost(ctx context.Context, h upHost, forget bool) (reached bool, err error) {
-	name, err := home.Name(a.nameFile())
+func (a *commands) stopHost(ctx context.Context, h hostRecord, forget bool) (reached bool, err error) {
+	name, err := home.Name(a.homeNameFile())
 	if err != nil {
 		return false, err
 	}
-	text, err := json.Marshal(hereRequest{Name: name, Key: h.Key, Stop: true})
+	text, err := json.Marshal(workerRequest{Name: name, Key: h.Key, Stop: true})
 	if err != nil {
 		return false, err
 	}
@@ -178,22 +178,22 @@ func (a *commands) stopHost(ctx context.Context, h upHost, forget bool) (reached
 	case reached && err != nil:
 		return true, err
 	}
-	if _, err := a.link(h.Host).Stop(ctx, syscall.SIGTERM); err != nil {
+	if _, err := a.tunnelProcess(h.Host).Stop(ctx, syscall.SIGTERM); err != nil {
 		return reached, err
 	}
 	hasNoSettings := h.SSH == nil && h.keptSettings() == nil
 	if forget || hasNoSettings {
 		err = a.discardHost(h, a.hostFile(h.Host))
 	} else {
-		err = os.Rename(a.hostFile(h.Host), a.stoppedFile(h.Host))
+		err = os.Rename(a.hostFile(h.Host), a.stoppedHostFile(h.Host))
 	}
-	return reached, errors.Join(err, a.link(h.Host).Forget())
+	return reached, errors.Join(err, a.tunnelProcess(h.Host).Forget())
 }
 
 // discardHost removes a record of a host, and says where its files are.
-func (a *commands) discardHost(h upHost, record string) error {
+func (a *commands) discardHost(h hostRecord, record string) error {
 	if h.RemoteHome != "" {
-		a.Note("note: %s: its files stay on the volume; to use them again, pass %s", h.Host, shellWords([]string{"--remote-home", h.RemoteHome}))
+		a.Note("note: %s: its files stay on the volume; to use them again, pass %s", h.Host, quoteArgs([]string{"--remote-home", h.RemoteHome}))
 	}
 	return os.Remove(record)
 }

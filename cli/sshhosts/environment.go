@@ -29,8 +29,8 @@ type loginReport struct {
 // loginReportFile keeps the report for as long as the worker runs.
 func loginReportFile(b launch.Background) string { return filepath.Join(b.Dir, "login.json") }
 
-// readLogin returns the variables of an interactive login, or else of a plain one.
-func readLogin(ctx context.Context, stopCommand string) (env []string, report loginReport) {
+// readLoginEnv returns the variables of an interactive login, or else of a plain one.
+func readLoginEnv(ctx context.Context, stopCommand string) (env []string, report loginReport) {
 	env, err := environ.Login(ctx, os.Environ(), true)
 	if err != nil {
 		report.Problems = append(report.Problems, fmt.Sprintf("trials do not get the variables of an interactive shell: %s\n"+
@@ -47,9 +47,9 @@ func readLogin(ctx context.Context, stopCommand string) (env []string, report lo
 	return environ.Without(env, "SWATH_JOIN"), report
 }
 
-// adoptLogin gives this process the variables of a login, which a scheduler's commands may need.
-func adoptLogin(ctx context.Context) {
-	login, _ := readLogin(ctx, "")
+// adoptLoginEnv gives this process the variables of a login, which a scheduler's commands may need.
+func adoptLoginEnv(ctx context.Context) {
+	login, _ := readLoginEnv(ctx, "")
 	for _, entry := range login {
 		name, value, _ := strings.Cut(entry, "=")
 		_ = os.Setenv(name, value) // it fails only for an empty name
@@ -57,25 +57,25 @@ func adoptLogin(ctx context.Context) {
 }
 
 var (
-	// quoting matches the parts of a shell command that quotes or backslashes enclose.
-	quoting = lazyregexp.New(`\\.|'[^']*'|"(?:\\.|[^"\\])*"`)
-	// expansion matches a variable that has no default value, and skips escaped characters.
-	expansion = lazyregexp.New(`\\.|\$([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)(?:[}#%]|:?\?)`)
-	// sourcing matches a command that may define any variable.
-	sourcing  = lazyregexp.New(`(?:^|[;&|\n(])\s*(?:\.|source|eval|export\s+"?\$\(\S*)\s`)
-	shellName = lazyregexp.New(`^[A-Za-z_]\w*$`)
+	// quotedText matches the parts of a shell command that quotes or backslashes enclose.
+	quotedText = lazyregexp.New(`\\.|'[^']*'|"(?:\\.|[^"\\])*"`)
+	// variableReference matches a variable that has no default value, and skips escaped characters.
+	variableReference = lazyregexp.New(`\\.|\$([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)(?:[}#%]|:?\?)`)
+	// sourceCommand matches a command that may define any variable.
+	sourceCommand = lazyregexp.New(`(?:^|[;&|\n(])\s*(?:\.|source|eval|export\s+"?\$\(\S*)\s`)
+	shellName     = lazyregexp.New(`^[A-Za-z_]\w*$`)
 )
 
 // unsetVariables returns the variables that a shell command reads, although neither it nor env gives them a value.
 func unsetVariables(line string, env []string) (names []string) {
-	line = quoting().ReplaceAllStringFunc(line, func(part string) string {
+	line = quotedText().ReplaceAllStringFunc(line, func(part string) string {
 		if part[0] == '\'' {
 			return "''"
 		}
 		return part
 	})
-	line = sourcing().Split(line, 2)[0]
-	for _, m := range expansion().FindAllStringSubmatch(line, -1) {
+	line = sourceCommand().Split(line, 2)[0]
+	for _, m := range variableReference().FindAllStringSubmatch(line, -1) {
 		name := m[1] + m[2]
 		if slices.Contains([]string{"", "PWD", "PPID"}, name) || environ.Get(env, name) != "" || slices.Contains(names, name) {
 			continue
@@ -87,8 +87,8 @@ func unsetVariables(line string, env []string) (names []string) {
 	return names
 }
 
-// startInLogin starts a process with the variables of a login, and those of added.
-func startInLogin(ctx context.Context, b launch.Background, words, login, added []string) ([]byte, error) {
+// startWithLoginEnv starts a process with the variables of a login, and those of added.
+func startWithLoginEnv(ctx context.Context, b launch.Background, words, login, added []string) ([]byte, error) {
 	env := slices.Concat(added, login, []string{environ.FromLogin + "=1"})
 	shell := os.Getenv("SHELL")
 	if !slices.Contains([]string{"sh", "bash", "dash", "ksh", "zsh"}, filepath.Base(shell)) {

@@ -40,7 +40,7 @@ func TestStartUpFiles(t *testing.T) {
 		home := t.TempDir()
 		t.Setenv("HOME", home)
 		os.WriteFile(filepath.Join(home, ".profile"), []byte("export KIND=plain\ncase $- in *i*) ;; *) return ;; esac\n"+line+"\nKIND=interactive"), 0o644)
-		env, report := readLogin(t.Context(), "stop $KIND")
+		env, report := readLoginEnv(t.Context(), "stop $KIND")
 		if got := environ.Get(env, "KIND") + environ.Get(env, "TMUX"); got != want || (len(report.Problems) > 0) != (want == "plain") {
 			t.Errorf("%s: got %q and %q, want %s", line, got, report.Problems, want)
 		}

@@ -24,17 +24,17 @@ import (
 
 // This file has the command that swath up runs on a host. With --binary, the two may be different versions.
 
-// hereRequest is what swath up asks of a machine. It is sent over standard input, so that no shell parses it, and no
+// workerRequest is what swath up asks of a machine. It is sent over standard input, so that no shell parses it, and no
 // list of processes shows the token.
-type hereRequest struct {
+type workerRequest struct {
 	Name        string   `json:"name"`          // of the home that the worker is for
-	Key         string   `json:"key,omitempty"` // as in upHost
+	Key         string   `json:"key,omitempty"` // as in hostRecord
 	Stop        bool     `json:"stop,omitempty"`
 	Worker      []string `json:"worker,omitempty"` // flags
 	Coordinator string   `json:"coordinator,omitempty"`
 	Join        string   `json:"join,omitempty"`    // address and token; empty if no token is needed
 	Repair      bool     `json:"repair,omitempty"`  // a worker that has exited because it was idle is not restarted
-	JSON        bool     `json:"json,omitempty"`    // the reply is a hereReply, and not releasedReply
+	JSON        bool     `json:"json,omitempty"`    // the reply is a workerReply, and not plainTextReply
 	Replace     bool     `json:"replace,omitempty"` // a running worker is replaced even if it has the same flags
 	Move        bool     `json:"move,omitempty"`    // a running worker has another coordinator, to which it must return its trials
 
@@ -46,8 +46,8 @@ type hereRequest struct {
 	Listed []string `json:"listed,omitempty"`
 }
 
-// hereReply describes the worker that is running, or that has exited.
-type hereReply struct {
+// workerReply describes the worker that is running, or that has exited.
+type workerReply struct {
 	Worker  string    `json:"worker,omitempty"`
 	Slots   int       `json:"slots,omitempty"`
 	Exited  *IdleExit `json:"exited,omitempty"`
@@ -58,37 +58,39 @@ type hereReply struct {
 	OnServer    bool   `json:"on_server,omitempty"`   // this machine runs the coordinator
 }
 
-// releasedReply is the format of the reply that released versions print and expect.
-const releasedReply = "worker %s ready: %d slots for the coordinator"
+// plainTextReply is the format of the reply that released versions print and expect.
+const plainTextReply = "worker %s ready: %d slots for the coordinator"
 
-// parseHereReply finds the reply in the output of a host, where a shell's start-up files may have printed lines, too.
-func parseHereReply(out string) (reply hereReply, released bool, err error) {
+// parseWorkerReply finds the reply in the output of a host, where a shell's start-up files may have printed lines, too.
+func parseWorkerReply(out string) (reply workerReply, released bool, err error) {
 	for _, line := range slices.Backward(strings.Split(out, "\n")) {
 		if json.Unmarshal([]byte(line), &reply) == nil && (reply.Worker != "" || reply.Exited != nil) {
 			return reply, false, nil
 		}
-		if _, err := fmt.Sscanf(line, releasedReply, &reply.Worker, &reply.Slots); err == nil {
+		if _, err := fmt.Sscanf(line, plainTextReply, &reply.Worker, &reply.Slots); err == nil {
 			return reply, true, nil
 		}
-		reply = hereReply{}
+		reply = workerReply{}
 	}
 	return reply, false, fmt.Errorf("the host did not report a worker, and replied %.200q", out)
 }
 
-func (a *commands) hereCommand() *cobra.Command {
+func (a *commands) hostCommand() *cobra.Command {
 	var remoteHome string
 	var status bool
 	cmd := &cobra.Command{
 		Use: "here", Short: "Start or stop a worker in the background, as requested on standard input", Hidden: true, Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.launchHere(cmd.Context(), remoteHome, status) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return a.handleWorkerRequest(cmd.Context(), remoteHome, status)
+		},
 	}
 	cmd.Flags().StringVar(&remoteHome, "remote-home", "", "keep the worker's files in `DIR`")
 	cmd.Flags().BoolVar(&status, "status", false, "only report the state of the worker")
 	return cmd
 }
 
-func (a *commands) launchHere(ctx context.Context, remoteHome string, status bool) error {
-	var r hereRequest
+func (a *commands) handleWorkerRequest(ctx context.Context, remoteHome string, status bool) error {
+	var r workerRequest
 	if err := json.NewDecoder(a.Stdin).Decode(&r); err != nil {
 		return fmt.Errorf("read which worker to start: %w", err)
 	}
@@ -98,7 +100,7 @@ func (a *commands) launchHere(ctx context.Context, remoteHome string, status boo
 	}
 	// The record of the process is not in the remote home: it needs a lock that works, and is only valid until the machine stops.
 	root := filepath.Join(user, ".swath")
-	b, err := workerHere(filepath.Join(root, "up", filepath.Base(r.Name)), r.Key)
+	b, err := localWorkerProcess(filepath.Join(root, "up", filepath.Base(r.Name)), r.Key)
 	if err != nil {
 		return err
 	}
@@ -107,26 +109,26 @@ func (a *commands) launchHere(ctx context.Context, remoteHome string, status boo
 		return errors.Join(err, removeBootScript(b))
 	}
 	if status {
-		return a.statusHere(b, remoteHome, r)
+		return a.printLocalWorkerStatus(b, remoteHome, r)
 	}
 	if dir := flagValue(r.Worker, "shared-checkpoints"); filepath.IsAbs(dir) && !r.Repair { // after a reboot, the mount may come later
 		if _, err := sharedstore.Open(dir); err != nil && !errors.Is(err, sharedstore.ErrUnmarked) {
 			return fmt.Errorf("--shared-checkpoints %s: %w\nhint: name an existing directory on the volume that all workers mount", dir, err)
 		}
 	}
-	place := workerPlace{root: root, home: b.Dir}
+	place := workerLayout{root: root, home: b.Dir}
 	if remoteHome != "" {
-		if place, err = placeOnVolume(remoteHome, r); err != nil {
+		if place, err = prepareWorkerOnVolume(remoteHome, r); err != nil {
 			return err
 		}
 	}
 	if r.Server != nil {
-		if r, err = r.forServer(ctx); err != nil {
+		if r, err = r.withReachableServer(ctx); err != nil {
 			return err
 		}
 	}
 	b.LogDir = place.home
-	reply, err := startHere(ctx, b, place, r)
+	reply, err := ensureLocalWorker(ctx, b, place, r)
 	if ended := (*launch.EndedError)(nil); errors.As(err, &ended) {
 		a.Note("%s", ended.Text)
 		return app.ExitCode(ended.Code)
@@ -146,12 +148,12 @@ func (a *commands) launchHere(ctx context.Context, remoteHome string, status boo
 		fmt.Fprintln(a.Stdout) // a shell's start-up files may have left a line incomplete
 		return a.PrintJSON(reply)
 	}
-	_, err = fmt.Fprintf(a.Stdout, releasedReply+" at %s\n", reply.Worker, reply.Slots, r.Coordinator)
+	_, err = fmt.Fprintf(a.Stdout, plainTextReply+" at %s\n", reply.Worker, reply.Slots, r.Coordinator)
 	return err
 }
 
 // repeatAtBoot saves the request for the crontab line. The worker has its certificate by now, so it needs no token.
-func (r hereRequest) repeatAtBoot(b launch.Background, remoteHome string) error {
+func (r workerRequest) repeatAtBoot(b launch.Background, remoteHome string) error {
 	program, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find the swath binary: %w", err)
@@ -164,13 +166,13 @@ func (r hereRequest) repeatAtBoot(b launch.Background, remoteHome string) error 
 	return saveBootScript(b, r, program, "launch", "here", "--remote-home", remoteHome)
 }
 
-// statusHere prints whether the worker is running, or has exited because it was idle.
-func (a *commands) statusHere(b launch.Background, remoteHome string, r hereRequest) error {
+// printLocalWorkerStatus prints whether the worker is running, or has exited because it was idle.
+func (a *commands) printLocalWorkerStatus(b launch.Background, remoteHome string, r workerRequest) error {
 	_, running, err := b.Running()
 	if err != nil {
 		return err
 	}
-	reply, home := hereReply{Running: running}, b.Dir
+	reply, home := workerReply{Running: running}, b.Dir
 	if remoteHome != "" {
 		dir := filepath.Join(remoteHome, "up", filepath.Base(r.Name))
 		if marks, _ := fs.Glob(os.DirFS(dir), "*/"+ownerPrefix+filepath.Base(r.Owner)); len(marks) > 0 { // the owner is hexadecimal
@@ -185,8 +187,8 @@ func (a *commands) statusHere(b launch.Background, remoteHome string, r hereRequ
 	return a.PrintJSON(reply)
 }
 
-// workerPlace says where a worker keeps its files.
-type workerPlace struct {
+// workerLayout says where a worker keeps its files.
+type workerLayout struct {
 	root     string   // the directory that the workers of all versions share
 	home     string   // the worker's own
 	flags    []string // defaults for the worker, before the user's flags
@@ -197,8 +199,8 @@ type workerPlace struct {
 // startTimeout ends the wait for a worker that the coordinator keeps refusing. Its trials keep running, for the next worker.
 const startTimeout = 3 * time.Minute
 
-// startHere starts the requested worker, unless it is running.
-func startHere(ctx context.Context, b launch.Background, place workerPlace, r hereRequest) (reply hereReply, err error) {
+// ensureLocalWorker starts the requested worker, unless it is running.
+func ensureLocalWorker(ctx context.Context, b launch.Background, place workerLayout, r workerRequest) (reply workerReply, err error) {
 	program, err := os.Executable()
 	if err != nil {
 		return reply, fmt.Errorf("find the swath binary: %w", err)
@@ -218,7 +220,7 @@ func startHere(ctx context.Context, b launch.Background, place workerPlace, r he
 	var exit IdleExit
 	exited := fileio.ReadJSON(exitFile, &exit) == nil
 	if exited && r.Repair {
-		return hereReply{Exited: &exit}, nil
+		return workerReply{Exited: &exit}, nil
 	}
 	p, running, err := b.Running()
 	if err != nil {
@@ -229,7 +231,7 @@ func startHere(ctx context.Context, b launch.Background, place workerPlace, r he
 		err = json.Unmarshal(event, &reply)
 		return reply, err
 	}
-	login, report := readLogin(ctx, flagValue(r.Worker, "on-idle-exit"))
+	login, report := readLoginEnv(ctx, flagValue(r.Worker, "on-idle-exit"))
 	reply.loginReport = report
 	signal := syscall.SIGKILL // its trials keep running, and the next worker adopts them
 	previous := flagValue(p.Command, "coordinator-id")
@@ -252,7 +254,7 @@ func startHere(ctx context.Context, b launch.Background, place workerPlace, r he
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, fmt.Errorf("the coordinator has not accepted it within %s\nhint: see %s on that host", startTimeout, b.Log()))
 	defer cancel()
-	event, err := startInLogin(ctx, b, command, login, env)
+	event, err := startWithLoginEnv(ctx, b, command, login, env)
 	if err != nil {
 		return reply, fmt.Errorf("start a worker: %w", err)
 	}
@@ -260,9 +262,9 @@ func startHere(ctx context.Context, b launch.Background, place workerPlace, r he
 	return reply, err
 }
 
-// workerHere returns the worker of this machine. Machines may share the user's home directory, so each has a directory of its own there,
+// localWorkerProcess returns the worker of this machine. Machines may share the user's home directory, so each has a directory of its own there,
 // named after the key or else the host name. A worker of an earlier version that runs on this machine keeps the directory that it has.
-func workerHere(dir, key string) (launch.Background, error) {
+func localWorkerProcess(dir, key string) (launch.Background, error) {
 	if key != "" {
 		return launch.Background{Dir: filepath.Join(dir, "on", filepath.Base(key)), Name: "worker"}, nil
 	}

@@ -23,8 +23,8 @@ import (
 	"swath/sweeps"
 )
 
-// upHost is the record of a machine whose worker was started by up.
-type upHost struct {
+// hostRecord is the record of a machine whose worker was started by up.
+type hostRecord struct {
 	Host    string `json:"host"`
 	Worker  string `json:"worker"`  // its id
 	Through string `json:"through"` // the coordinator's address there, or "ssh"
@@ -42,7 +42,7 @@ type upHost struct {
 	ForServer bool `json:"for_server,omitempty"` // its coordinator is that of --on
 }
 
-func (h upHost) ssh() launch.SSH {
+func (h hostRecord) ssh() launch.SSH {
 	ssh := launch.SSH{Host: h.Host, Options: h.SSH, Home: h.RemoteHome}
 	if h.ForServer {
 		ssh.Sharing = launch.Shared
@@ -50,8 +50,8 @@ func (h upHost) ssh() launch.SSH {
 	return ssh
 }
 
-// owner identifies the machine in a remote home.
-func (h upHost) owner() string { return hostDigest(h.Host) }
+// ownerID identifies the machine in a remote home.
+func (h hostRecord) ownerID() string { return hostDigest(h.Host) }
 
 // hostDigest returns a short name for a host that is valid in any file name.
 func hostDigest(host string) string {
@@ -59,7 +59,7 @@ func hostDigest(host string) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-func hostNames(hosts []upHost) (names []string) {
+func hostNames(hosts []hostRecord) (names []string) {
 	for _, h := range hosts {
 		names = append(names, h.Host)
 	}
@@ -74,31 +74,31 @@ func (a *commands) hostFile(host string) string {
 	return filepath.Join(a.upDir(), fileio.Name(host)+".host")
 }
 
-func (a *commands) link(host string) launch.Background {
+func (a *commands) tunnelProcess(host string) launch.Background {
 	return launch.Background{Dir: a.upDir(), Name: fileio.Name(host) + ".link"}
 }
 
-// stoppedFile has the record of a host that swath down has removed from the list, for the next swath up HOST.
-func (a *commands) stoppedFile(host string) string {
+// stoppedHostFile has the record of a host that swath down has removed from the list, for the next swath up HOST.
+func (a *commands) stoppedHostFile(host string) string {
 	return filepath.Join(a.upDir(), fileio.Name(host)+".stopped")
 }
 
-func (a *commands) hosts() ([]upHost, error) { return a.readHosts("*.host") }
+func (a *commands) listedHosts() ([]hostRecord, error) { return a.readHosts("*.host") }
 
-func (a *commands) listedAndStoppedHosts() (listed, stopped []upHost, err error) {
-	if listed, err = a.hosts(); err == nil {
+func (a *commands) listedAndStoppedHosts() (listed, stopped []hostRecord, err error) {
+	if listed, err = a.listedHosts(); err == nil {
 		stopped, err = a.readHosts("*.stopped")
 	}
 	return listed, stopped, err
 }
 
-func (a *commands) readHosts(pattern string) (list []upHost, err error) {
+func (a *commands) readHosts(pattern string) (list []hostRecord, err error) {
 	names, err := filepath.Glob(filepath.Join(a.upDir(), pattern))
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range names {
-		var h upHost
+		var h hostRecord
 		text, err := os.ReadFile(name)
 		if err == nil {
 			err = json.Unmarshal(text, &h)
@@ -111,7 +111,7 @@ func (a *commands) readHosts(pattern string) (list []upHost, err error) {
 	return list, nil
 }
 
-func (a *commands) keepHost(h upHost) error {
+func (a *commands) saveHost(h hostRecord) error {
 	text, err := json.Marshal(h)
 	if err == nil {
 		err = fileio.Replace(a.hostFile(h.Host), append(text, '\n'))
@@ -119,7 +119,7 @@ func (a *commands) keepHost(h upHost) error {
 	if err != nil {
 		return err
 	}
-	return removeIfExists(a.stoppedFile(h.Host))
+	return removeIfExists(a.stoppedHostFile(h.Host))
 }
 
 func removeIfExists(file string) error {
@@ -129,23 +129,23 @@ func removeIfExists(file string) error {
 	return nil
 }
 
-func (a *commands) nameFile() string { return filepath.Join(a.upDir(), "name") }
+func (a *commands) homeNameFile() string { return filepath.Join(a.upDir(), "name") }
 
-// hostFailed reports an error on one host. The command continues with the other hosts.
-func (a *commands) hostFailed(h upHost, what string, err error) {
+// reportHostError reports an error on one host. The command continues with the other hosts.
+func (a *commands) reportHostError(h hostRecord, what string, err error) {
 	host, hint := h.Host, ""
-	if mistake := h.sshMistake(); mistake != "" && errors.Is(err, launch.ErrUnreachable) {
+	if mistake := h.sshFailureHint(); mistake != "" && errors.Is(err, launch.ErrUnreachable) {
 		hint = "\nhint: " + mistake
 	}
 	a.Note("error: %s: %s: %s%s", host, what, console.OneLine(err), hint)
 	if a.JSON {
-		_ = a.PrintJSON(object{"host": host, "state": "failed", "problem": console.OneLine(err)}) // standard error has the message
+		_ = a.PrintJSON(jsonObject{"host": host, "state": "failed", "problem": console.OneLine(err)}) // standard error has the message
 	}
 }
 
 // hostStatus is the output of up --status about a machine.
 type hostStatus struct {
-	upHost
+	hostRecord
 	State   string `json:"state"`
 	Running int    `json:"running"`
 	Slots   int    `json:"slots"`
@@ -153,21 +153,21 @@ type hostStatus struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-func (a *commands) upStatus(ctx context.Context, names []string) error {
-	list, err := a.hosts()
+func (a *commands) printHostStatuses(ctx context.Context, names []string) error {
+	list, err := a.listedHosts()
 	if err != nil {
 		return err
 	}
 	if len(names) > 0 {
-		list = slices.DeleteFunc(list, func(h upHost) bool { return !slices.Contains(names, h.Host) })
+		list = slices.DeleteFunc(list, func(h hostRecord) bool { return !slices.Contains(names, h.Host) })
 	}
 	if len(list) == 0 {
 		a.Note("no host has a worker from swath up; swath workers also lists those of Slurm jobs\nhint: start workers with `swath up HOST...`")
 		return nil
 	}
 	var workers []sweeps.WorkerStatus
-	cl, unreached := a.connect(ctx)
-	if unreached == nil {
+	cl, connectErr := a.connect(ctx)
+	if connectErr == nil {
 		defer cl.Close()
 		if cl.OverSSH() {
 			a.Note("coordinator at %s (home %s)", cl.Addr, cl.Link.Greeting().Home)
@@ -179,7 +179,7 @@ func (a *commands) upStatus(ctx context.Context, names []string) error {
 	statuses := make([]hostStatus, len(list))
 	var wg sync.WaitGroup
 	for i, h := range list {
-		wg.Go(func() { statuses[i] = a.hostStatus(ctx, h, workers, unreached) })
+		wg.Go(func() { statuses[i] = a.hostStatus(ctx, h, workers, connectErr) })
 	}
 	wg.Wait()
 	if a.JSON {
@@ -192,8 +192,8 @@ func (a *commands) upStatus(ctx context.Context, names []string) error {
 	return a.PrintTable([]string{"HOST", "WORKER", "STATE", "RUNNING", "SLOTS", "GPUS", "THROUGH", "PROBLEM"}, rows)
 }
 
-func (a *commands) hostStatus(ctx context.Context, h upHost, workers []sweeps.WorkerStatus, unreached error) hostStatus {
-	s := hostStatus{upHost: h, State: "away"}
+func (a *commands) hostStatus(ctx context.Context, h hostRecord, workers []sweeps.WorkerStatus, connectErr error) hostStatus {
+	s := hostStatus{hostRecord: h, State: "away"}
 	for _, w := range workers {
 		if string(w.ID) == h.Worker {
 			s.State = apijson.FromWorker(w).State
@@ -202,20 +202,20 @@ func (a *commands) hostStatus(ctx context.Context, h upHost, workers []sweeps.Wo
 			s.GPUs = console.GPUSummary(w.GPUs)
 		}
 	}
-	_, linked, notHere := a.link(h.Host).Running()
+	_, linked, tunnelErr := a.tunnelProcess(h.Host).Running()
 	switch {
-	case errors.Is(unreached, launch.ErrUnreachable):
+	case errors.Is(connectErr, launch.ErrUnreachable):
 		s.State, s.Problem = "unknown", "no SSH connection to the coordinator's host"
-	case unreached != nil:
+	case connectErr != nil:
 		s.Problem = "no coordinator is running; `swath up` starts it"
 	case h.Exited != nil || (s.State == "away" && exitsWhenIdle(h.Args)):
-		reply, err := a.askStatus(ctx, h)
+		reply, err := a.queryWorkerStatus(ctx, h)
 		if reply.Exited != nil {
 			s.Exited = reply.Exited
 		}
 		s.Problem = describeAbsence(s.Exited, reply.Running, err)
-	case notHere != nil:
-		s.Problem = "SSH connection: " + notHere.Error()
+	case tunnelErr != nil:
+		s.Problem = "SSH connection: " + tunnelErr.Error()
 	case h.Through == throughSSH && !linked:
 		s.Problem = "the SSH connection was lost; `swath up` reconnects"
 	case s.State == "away":
@@ -227,15 +227,15 @@ func (a *commands) hostStatus(ctx context.Context, h upHost, workers []sweeps.Wo
 // statusTimeout keeps a stopped machine, which may drop packets, from delaying the status for long.
 const statusTimeout = 8 * time.Second
 
-// askStatus asks a host what became of its worker, without starting one.
-func (a *commands) askStatus(ctx context.Context, h upHost) (reply hereReply, err error) {
+// queryWorkerStatus asks a host what became of its worker, without starting one.
+func (a *commands) queryWorkerStatus(ctx context.Context, h hostRecord) (reply workerReply, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, statusTimeout, launch.ErrUnreachable)
 	defer cancel()
-	name, err := home.Name(a.nameFile())
+	name, err := home.Name(a.homeNameFile())
 	if err != nil {
 		return reply, err
 	}
-	text, err := json.Marshal(hereRequest{Name: name, Key: h.Key, Owner: h.owner()})
+	text, err := json.Marshal(workerRequest{Name: name, Key: h.Key, Owner: h.ownerID()})
 	if err != nil {
 		return reply, err
 	}

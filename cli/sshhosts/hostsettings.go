@@ -14,10 +14,10 @@ import (
 // other worker flags are replaced by each swath up HOST, as in released versions.
 var keptFlags = []string{"--idle-exit", "--on-idle-exit", "--shared-checkpoints"}
 
-// completed returns a host from the command line with the settings that it keeps from its record, and the worker flags that it loses.
+// withSavedSettings returns a host from the command line with the settings that it keeps from its record, and the worker flags that it loses.
 // A new host that may be a container is identified by its address, because containers have equal or changing host names.
-func (h upHost) completed(known []upHost) (_ upHost, dropped []string) {
-	i := slices.IndexFunc(known, func(k upHost) bool { return k.Host == h.Host })
+func (h hostRecord) withSavedSettings(known []hostRecord) (_ hostRecord, dropped []string) {
+	i := slices.IndexFunc(known, func(k hostRecord) bool { return k.Host == h.Host })
 	if i < 0 {
 		if h.RemoteHome != "" || strings.HasPrefix(h.Host, sshScheme) {
 			h.Key = hostDigest(h.Host)
@@ -49,7 +49,7 @@ func (h upHost) completed(known []upHost) (_ upHost, dropped []string) {
 }
 
 // keptSettings returns the remote home and the keptFlags that are in effect, as flags.
-func (h upHost) keptSettings() (args []string) {
+func (h hostRecord) keptSettings() (args []string) {
 	if h.RemoteHome != "" {
 		args = append(args, "--remote-home", h.RemoteHome)
 	}
@@ -61,8 +61,8 @@ func (h upHost) keptSettings() (args []string) {
 	return args
 }
 
-// shellWords formats arguments as the user would type them.
-func shellWords(args []string) string {
+// quoteArgs formats arguments as the user would type them.
+func quoteArgs(args []string) string {
 	words := make([]string, len(args))
 	for i, arg := range args {
 		words[i] = arg

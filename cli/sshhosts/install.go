@@ -18,8 +18,8 @@ func addBinaryFlag(f *pflag.FlagSet, file *string) {
 	f.StringVar(file, "binary", "", "`FILE` with the swath binary for hosts that cannot run this one (default swath-OS-ARCH next to this binary)")
 }
 
-// install copies program to the host, or binary if program cannot run there.
-func (a *commands) install(ctx context.Context, ssh launch.SSH, program, binary string) (p launch.Program, m launch.Machine, err error) {
+// installBinary copies program to the host, or binary if program cannot run there.
+func (a *commands) installBinary(ctx context.Context, ssh launch.SSH, program, binary string) (p launch.Program, m launch.Machine, err error) {
 	if p, err = launch.ReadProgram(program); err != nil {
 		return p, m, err
 	}

@@ -61,20 +61,20 @@ type Launcher struct{ Flags, Args []string }
 
 // LauncherOf returns the launcher that a coordinator's flags request, or nil.
 func LauncherOf(line *pflag.FlagSet) (*Launcher, error) {
-	v := flagValues{}.with(givenFlags(line, coordinatorFlagSet()))
-	if v.value(maxFlag) != "" && !v.launches() {
+	v := flagValues{}.withOverrides(givenFlags(line, coordinatorFlagSet()))
+	if v.value(maxFlag) != "" && !v.hasLauncher() {
 		return nil, fmt.Errorf("%w: --max needs --launch slurm", sweeps.ErrInvalid)
 	}
-	if err := v.checkLauncher(); err != nil || !v.launches() {
+	if err := v.checkLauncher(); err != nil || !v.hasLauncher() {
 		return nil, err
 	}
 	return &Launcher{slices.Concat(v[launchWorkerFlag], flagValues{maxFlag: v[maxFlag]}.args()), v[launchArgFlag]}, nil
 }
 
-func (v flagValues) launches() bool { return v.value(launchFlag) != "" }
+func (v flagValues) hasLauncher() bool { return v.value(launchFlag) != "" }
 
 func (v flagValues) checkLauncher() error {
-	if v.launches() && v.value(launchFlag) != slurm {
+	if v.hasLauncher() && v.value(launchFlag) != slurm {
 		return fmt.Errorf("%w: --launch %s: only slurm is supported\nhint: `swath launch --help` lists the other schedulers", sweeps.ErrInvalid, v.value(launchFlag))
 	}
 	return nil
@@ -84,7 +84,7 @@ func (v flagValues) checkLauncher() error {
 func (opt *upOptions) applyLauncher(hasHosts bool) error {
 	v := opt.coordinatorFlags
 	switch _, given := v[launchFlag]; {
-	case given && !v.launches():
+	case given && !v.hasLauncher():
 		v[maxFlag], v[launchArgFlag], v[launchWorkerFlag] = nil, nil, nil
 	case given && !hasHosts:
 		for pair := range slices.Chunk(opt.workerFlags, 2) {
@@ -127,11 +127,11 @@ func (m LauncherMark) Set(home string, on bool) {
 	}
 }
 
-// endJobs cancels the launcher's jobs, and keeps it from submitting others until done is called.
-func (a *commands) endJobs(ctx context.Context, r coordinatorRequest, reply *coordinatorReply) (done func()) {
+// suspendLauncher cancels the launcher's jobs, and keeps it from submitting others until done is called.
+func (a *commands) suspendLauncher(ctx context.Context, r coordinatorRequest, reply *coordinatorReply) (done func()) {
 	LauncherStopping.Set(a.Config.Home, true)
 	if r.remote {
-		adoptLogin(ctx)
+		adoptLoginEnv(ctx)
 	}
 	var err error
 	if reply.Canceled, err = a.cancelJobs(ctx); err != nil {
@@ -142,7 +142,7 @@ func (a *commands) endJobs(ctx context.Context, r coordinatorRequest, reply *coo
 
 // cancelJobs cancels the launcher's jobs, and waits while their trials upload their checkpoints. It returns how many there were.
 func (a *commands) cancelJobs(ctx context.Context) (int, error) {
-	const patience = 3 * time.Minute // Slurm kills a job after KillWait, but may list it for much longer
+	const timeout = 3 * time.Minute // Slurm kills a job after KillWait, but may list it for much longer
 	name, err := home.Name(filepath.Join(a.Config.Home, slurm, "name"))
 	if err != nil {
 		return 0, err
@@ -156,14 +156,14 @@ func (a *commands) cancelJobs(ctx context.Context) (int, error) {
 				canceled[j.ID], err = true, errors.Join(err, queue.Cancel(ctx, j.ID))
 			}
 		}
-		if err != nil || len(jobs) == 0 || time.Since(began) > patience {
+		if err != nil || len(jobs) == 0 || time.Since(began) > timeout {
 			return len(canceled), err
 		}
 	}
 }
 
-// noteJobs reports the canceled jobs of a reply, and its problems.
-func (a *commands) noteJobs(reply coordinatorReply) {
+// reportCanceledJobs reports the canceled jobs of a reply, and its problems.
+func (a *commands) reportCanceledJobs(reply coordinatorReply) {
 	if reply.Canceled > 0 {
 		a.Note("cancelled %s; any trials in them are requeued", plural.Count(reply.Canceled, "Slurm job"))
 	}

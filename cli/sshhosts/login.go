@@ -30,7 +30,7 @@ type LoginOptions struct {
 
 // AddFlags adds the flags to the command.
 func (opt *LoginOptions) AddFlags(f *pflag.FlagSet) {
-	opt.ssh.add(f)
+	opt.ssh.addFlags(f)
 	f.Lookup("forward").Hidden = true
 	f.StringVar(&opt.remoteHome, "remote-home", "", "the coordinator's swath home `DIR` on the SSH host (default ~/.swath)")
 	addBinaryFlag(f, &opt.binary)
@@ -38,13 +38,13 @@ func (opt *LoginOptions) AddFlags(f *pflag.FlagSet) {
 
 // Given reports whether any of the flags was passed.
 func (opt *LoginOptions) Given() bool {
-	return opt.binary != "" || opt.remoteHome != "" || len(opt.ssh.given) > 0
+	return opt.binary != "" || opt.remoteHome != "" || len(opt.ssh.options) > 0
 }
 
 // Login makes commands use the coordinator that runs under the user's account at an ssh:// address.
 func Login(ctx context.Context, invocation *app.App, addr string, opt LoginOptions) error {
 	a := &commands{invocation}
-	h, err := oneHost(addr, opt.ssh)
+	h, err := parseHost(addr, opt.ssh)
 	if err != nil {
 		return err
 	}
@@ -74,13 +74,13 @@ func Login(ctx context.Context, invocation *app.App, addr string, opt LoginOptio
 	if cl.Offline {
 		a.Note("note: commands can only read the stored sweeps, because %s", console.OneLine(cl.StoppedError()))
 	}
-	a.noteLogin(m)
-	return a.PrintResult(object{"user": g.User, "role": sweeps.RoleOwner, "coordinator": cl.Addr, "home": g.Home},
+	a.reportNewLogin(m)
+	return a.PrintResult(jsonObject{"user": g.User, "role": sweeps.RoleOwner, "coordinator": cl.Addr, "home": g.Home},
 		"%s is logged in to the coordinator at %s (home %s)", g.User, cl.Addr, g.Home)
 }
 
-// noteLogin says what a new login changes.
-func (a *commands) noteLogin(m home.Remote) {
+// reportNewLogin says what a new login changes.
+func (a *commands) reportNewLogin(m home.Remote) {
 	if other := a.Config.Coordinator; other != "" && other != m.Address() {
 		a.Warn("commands keep using %s, which SWATH_COORDINATOR or the config file selects\nhint: remove that setting", other)
 		return
@@ -88,25 +88,25 @@ func (a *commands) noteLogin(m home.Remote) {
 	a.Note("commands now use %s, including run; add --home %s to use this machine", m.Address(), a.Config.Home)
 }
 
-// oneHost parses a host name, an ssh:// address or a quoted ssh command.
-func oneHost(text string, flags sshFlags) (upHost, error) {
+// parseHost parses a host name, an ssh:// address or a quoted ssh command.
+func parseHost(text string, flags sshFlags) (hostRecord, error) {
 	rest, isURL := strings.CutPrefix(strings.TrimSpace(text), sshScheme)
 	name, dir, _ := strings.Cut(rest, "/")
 	switch {
 	case !isURL:
 	case dir != "":
-		return upHost{}, fmt.Errorf("%s has a path\nhint: pass the swath home with --remote-home /%s", text, dir)
+		return hostRecord{}, fmt.Errorf("%s has a path\nhint: pass the swath home with --remote-home /%s", text, dir)
 	case strings.Contains(name, ":"):
 		text = sshScheme + name
 	default:
 		text = name // as swath up lists a host without a port
 	}
-	hosts, err := flags.hosts([]string{text})
+	hosts, err := flags.parseHosts([]string{text})
 	if err != nil {
-		return upHost{}, err
+		return hostRecord{}, err
 	}
 	if len(hosts) != 1 || strings.TrimSpace(hosts[0].Host) == "" {
-		return upHost{}, fmt.Errorf("expected one SSH host, such as gpu1 or anna@gpu1, but got %q", text)
+		return hostRecord{}, fmt.Errorf("expected one SSH host, such as gpu1 or anna@gpu1, but got %q", text)
 	}
 	return hosts[0], nil
 }
@@ -123,7 +123,7 @@ func cleanRemoteHome(dir string) (string, error) {
 }
 
 // remoteOf describes the home on a host. Settings that the host does not specify are those of the last login to it.
-func (a *commands) remoteOf(h upHost) home.Remote {
+func (a *commands) remoteOf(h hostRecord) home.Remote {
 	m := home.Remote{Host: h.Host, Options: h.SSH, RemoteHome: h.RemoteHome}
 	if last, err := a.Config.Remote(m.Address()); err == nil {
 		m.RemoteHome = cmp.Or(m.RemoteHome, last.RemoteHome)
@@ -144,9 +144,9 @@ func (a *commands) installOn(ctx context.Context, m home.Remote, binary string) 
 	if err != nil {
 		return m, fmt.Errorf("find the swath binary: %w", err)
 	}
-	p, _, err := a.install(ctx, m.SSH(), program, m.Binary)
+	p, _, err := a.installBinary(ctx, m.SSH(), program, m.Binary)
 	if errors.Is(err, launch.ErrUnreachable) {
-		hint := cmp.Or(upHost{Host: m.Host, SSH: m.Options}.sshMistake(), "check that `ssh "+m.SSHArgs()+"` works")
+		hint := cmp.Or(hostRecord{Host: m.Host, SSH: m.Options}.sshFailureHint(), "check that `ssh "+m.SSHArgs()+"` works")
 		return m, fmt.Errorf("%w: %s: %w\nhint: %s", sweeps.ErrUnavailable, m.Host, err, hint)
 	}
 	if err != nil {

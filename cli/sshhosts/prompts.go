@@ -6,14 +6,14 @@ import (
 	"sync"
 )
 
-// prompts lets the hosts that ask for a password take turns. Concurrent prompts would restore each other's terminal settings, and echo it.
-type prompts struct {
+// passwordPromptLock lets the hosts that ask for a password take turns. Concurrent prompts would restore each other's terminal settings, and echo it.
+type passwordPromptLock struct {
 	mu    sync.Mutex
 	hosts int
 }
 
-// await returns when a host may be contacted. The caller calls done after its last ssh command.
-func (p *prompts) await(ctx context.Context, h upHost) (done func()) {
+// acquire returns when a host may be contacted. The caller calls done after its last ssh command.
+func (p *passwordPromptLock) acquire(ctx context.Context, h hostRecord) (done func()) {
 	if p.hosts < 2 || !hasTerminal() || !h.ssh().Prompts(ctx) {
 		return func() {}
 	}

@@ -27,17 +27,17 @@ import (
 
 const ownerPrefix = "owner-"
 
-// placeOnVolume prepares the directory of this machine's worker in a remote home.
-func placeOnVolume(root string, r hereRequest) (workerPlace, error) {
+// prepareWorkerOnVolume prepares the directory of this machine's worker in a remote home.
+func prepareWorkerOnVolume(root string, r workerRequest) (workerLayout, error) {
 	home, err := claimWorkerHome(filepath.Join(root, "up", filepath.Base(r.Name)), filepath.Base(r.Owner), r.Listed)
 	tmp, work := filepath.Join(home, "tmp"), filepath.Join(home, "work")
 	if err == nil {
 		err = errors.Join(os.MkdirAll(tmp, 0o700), os.MkdirAll(work, 0o700))
 	}
 	if err != nil {
-		return workerPlace{}, fmt.Errorf("create the worker's directory: %w", err)
+		return workerLayout{}, fmt.Errorf("create the worker's directory: %w", err)
 	}
-	place := workerPlace{root: root, home: home, flags: []string{"--workdir", work}}
+	place := workerLayout{root: root, home: home, flags: []string{"--workdir", work}}
 	volume, err := probeVolume(tmp)
 	if err != nil {
 		return place, fmt.Errorf("the file system of %s %w\nhint: choose another directory with --remote-home DIR; --shared-checkpoints can still use this volume", root, err)

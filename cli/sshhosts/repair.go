@@ -31,44 +31,44 @@ func (a *commands) repairCommand() *cobra.Command {
 	var opt repairOptions
 	cmd := &cobra.Command{
 		Use: "repair", Short: "Restart lost workers of swath up", Hidden: true, Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.repair(cmd.Context(), opt) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.restartLostWorkers(cmd.Context(), opt) },
 	}
 	cmd.Flags().DurationVar(&opt.every, "every", 15*time.Second, "interval between checks")
 	return cmd
 }
 
-// repairer is the process that starts workers again. It runs as long as a machine is on the list.
-func (a *commands) repairer() launch.Background {
+// repairProcess is the process that starts workers again. It runs as long as a machine is on the list.
+func (a *commands) repairProcess() launch.Background {
 	return launch.Background{Dir: a.upDir(), Name: "repair"}
 }
 
-// keepRepairing starts the repairer, unless it runs.
-func (a *commands) keepRepairing(ctx context.Context, program string) error {
+// ensureRepairProcess starts the repairer, unless it runs.
+func (a *commands) ensureRepairProcess(ctx context.Context, program string) error {
 	command := []string{program, "launch", "repair", "--home", a.Config.Home}
 	if a.Config.Coordinator != "" {
 		command = append(command, "--coordinator", a.Config.Coordinator)
 	}
-	return a.repairer().Keep(ctx, command)
+	return a.repairProcess().Keep(ctx, command)
 }
 
-// repair periodically checks which workers are disconnected, and restarts them. A worker may need a while to reconnect on its own, so it
+// restartLostWorkers periodically checks which workers are disconnected, and restarts them. A worker may need a while to reconnect on its own, so it
 // must be disconnected in two consecutive checks.
-func (a *commands) repair(ctx context.Context, opt repairOptions) error {
+func (a *commands) restartLostWorkers(ctx context.Context, opt repairOptions) error {
 	a.Config.Unattended = true
 	log := a.Logger(a.Stderr, slog.LevelInfo)
-	if err := a.PrintJSON(object{"event": launch.EventReady}); err != nil {
+	if err := a.PrintJSON(jsonObject{"event": launch.EventReady}); err != nil {
 		return err
 	}
 	program, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find the swath binary: %w", err)
 	}
-	name, err := home.Name(a.nameFile())
+	name, err := home.Name(a.homeNameFile())
 	if err != nil {
 		return err
 	}
-	type patience struct{ looks, wait int } // how often the worker was away, and how often it must be
-	away, pause := map[string]patience{}, opt.every
+	type absence struct{ checks, wait int } // how often the worker was away, and how often it must be
+	away, pause := map[string]absence{}, opt.every
 	var cl *home.Client
 	disconnect := func() {
 		if cl != nil {
@@ -83,7 +83,7 @@ func (a *commands) repair(ctx context.Context, opt repairOptions) error {
 			return nil
 		case <-time.After(pause):
 		}
-		list, err := a.hosts()
+		list, err := a.listedHosts()
 		if err != nil || len(list) == 0 {
 			return err
 		}
@@ -101,24 +101,24 @@ func (a *commands) repair(ctx context.Context, opt repairOptions) error {
 		}
 		pause = opt.every
 		for _, h := range list {
-			if h.Exited != nil || !a.lost(ctx, cl, h) {
+			if h.Exited != nil || !a.isWorkerLost(ctx, cl, h) {
 				delete(away, h.Host)
 				continue
 			}
 			p := away[h.Host]
-			p.looks++
-			if p.looks > max(p.wait, 1) {
+			p.checks++
+			if p.checks > max(p.wait, 1) {
 				s, began := &upSession{a, cl, name, program, list, false}, time.Now()
-				if w, err := s.start(ctx, h, true); errors.Is(err, launch.ErrRejected) && h.ForServer {
-					p = patience{0, math.MaxInt}
+				if w, err := s.startWorker(ctx, h, true); errors.Is(err, launch.ErrRejected) && h.ForServer {
+					p = absence{0, math.MaxInt}
 					log.Warn("cannot restart a lost worker, and will not repeat the login", "host", h.Host, "err", console.OneLine(err))
 				} else if err != nil {
-					p = patience{0, min(2*p.wait+1, 20)}
+					p = absence{0, min(2*p.wait+1, 20)}
 					log.Warn("cannot restart a lost worker", "host", h.Host, "err", console.OneLine(err))
 				} else if w.Exited != nil {
 					log.Info("a worker has exited because it was idle", "host", h.Host)
 				} else {
-					p = patience{}
+					p = absence{}
 					log.Info("restarted a lost worker", "host", h.Host, "worker", w.Worker, "took", time.Since(began).Round(time.Millisecond))
 				}
 			}
@@ -133,11 +133,11 @@ func (a *commands) repair(ctx context.Context, opt repairOptions) error {
 	}
 }
 
-// lost reports whether the worker of a machine is away. It asks again for each machine: while a worker was started on another one, the
+// isWorkerLost reports whether the worker of a machine is away. It asks again for each machine: while a worker was started on another one, the
 // user may have started this one with other settings.
-func (a *commands) lost(ctx context.Context, cl *home.Client, h upHost) bool {
-	list, err := a.hosts()
-	if err != nil || !slices.ContainsFunc(list, func(now upHost) bool { return reflect.DeepEqual(now, h) }) {
+func (a *commands) isWorkerLost(ctx context.Context, cl *home.Client, h hostRecord) bool {
+	list, err := a.listedHosts()
+	if err != nil || !slices.ContainsFunc(list, func(now hostRecord) bool { return reflect.DeepEqual(now, h) }) {
 		return false
 	}
 	workers, err := cl.Workers(ctx)

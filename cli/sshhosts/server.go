@@ -23,8 +23,8 @@ import (
 // serverFile has the record of the server, from swath up to swath down.
 func (a *commands) serverFile() string { return filepath.Join(a.upDir(), "server") }
 
-// server returns the record of the server, or nil.
-func (a *commands) server() (*home.Remote, error) {
+// recordedServer returns the record of the server, or nil.
+func (a *commands) recordedServer() (*home.Remote, error) {
 	var m home.Remote
 	switch err := fileio.ReadJSON(a.serverFile(), &m); {
 	case errors.Is(err, os.ErrNotExist):
@@ -37,7 +37,7 @@ func (a *commands) server() (*home.Remote, error) {
 
 // connect returns a client of the coordinator that the hosts work for.
 func (a *commands) connect(ctx context.Context) (*home.Client, error) {
-	switch m, err := a.server(); {
+	switch m, err := a.recordedServer(); {
 	case err != nil:
 		return nil, err
 	case m != nil:
@@ -52,8 +52,8 @@ func (a *commands) connect(ctx context.Context) (*home.Client, error) {
 
 // chooseServer returns the server for swath up, or nil: the host of --on, the recorded one, or that of an SSH login. named are the hosts
 // of the command line, and known the recorded ones.
-func (a *commands) chooseServer(opt upOptions, named, known []upHost) (*home.Remote, error) {
-	current, err := a.server()
+func (a *commands) chooseServer(opt upOptions, named, known []hostRecord) (*home.Remote, error) {
+	current, err := a.recordedServer()
 	if err != nil {
 		return nil, err
 	}
@@ -91,15 +91,15 @@ func (a *commands) chooseServer(opt upOptions, named, known []upHost) (*home.Rem
 }
 
 // serverHost returns the host that --on names. It may omit the user and the port of one of the hosts.
-func serverHost(on string, hosts []upHost) (upHost, error) {
-	h, err := oneHost(on, sshFlags{})
+func serverHost(on string, hosts []hostRecord) (hostRecord, error) {
+	h, err := parseHost(on, sshFlags{})
 	if err != nil {
 		return h, fmt.Errorf("--on: %w", err)
 	}
 	if h.SSH != nil {
 		return h, nil
 	}
-	var similar []upHost
+	var similar []hostRecord
 	for _, other := range hosts {
 		switch {
 		case strings.TrimPrefix(other.Host, sshScheme) == strings.TrimPrefix(h.Host, sshScheme):
@@ -114,7 +114,7 @@ func serverHost(on string, hosts []upHost) (upHost, error) {
 	case 1:
 		return similar[0], nil
 	}
-	return h, fmt.Errorf("--on %s matches several hosts\nhint: name one of %s", on, shellWords(hostNames(similar)))
+	return h, fmt.Errorf("--on %s matches several hosts\nhint: name one of %s", on, quoteArgs(hostNames(similar)))
 }
 
 // abbreviates reports whether name is a host without its port, its user or both.
@@ -129,8 +129,8 @@ func abbreviates(name, host string) bool {
 // logoutDelay is the time that a server gets to end the processes of a login that has closed.
 const logoutDelay = 2 * time.Second
 
-// upServer starts or upgrades the coordinator on the server, logs in to it, and returns a client.
-func (a *commands) upServer(ctx context.Context, m home.Remote, opt upOptions) (cl *home.Client, reply coordinatorReply, err error) {
+// ensureServerCoordinator starts or upgrades the coordinator on the server, logs in to it, and returns a client.
+func (a *commands) ensureServerCoordinator(ctx context.Context, m home.Remote, opt upOptions) (cl *home.Client, reply coordinatorReply, err error) {
 	if listen := opt.coordinatorFlags.value("listen"); listen != "" && !opt.coordinatorFlags.servesOtherMachines(listen) {
 		return nil, reply, fmt.Errorf("--listen %s: workers cannot reach that address on %s\nhint: use an address such as 0.0.0.0:7420", listen, m.Host)
 	}
@@ -164,7 +164,7 @@ func (a *commands) upServer(ctx context.Context, m home.Remote, opt upOptions) (
 			"hint: stop that process and its workers, and repeat this command with all hosts that should have a worker",
 			sweeps.ErrConflict, m.Host)
 	}
-	a.noteCoordinator(reply, cl.Addr, cl.Link.Greeting().Home)
+	a.reportCoordinatorChange(reply, cl.Addr, cl.Link.Greeting().Home)
 	if err := a.recordServer(m, cl.Link.Greeting()); err != nil {
 		cl.Close()
 		return nil, reply, err
@@ -179,16 +179,16 @@ func (a *commands) recordServer(m home.Remote, g home.Greeting) error {
 		return fmt.Errorf("%w: record the coordinator's host: %w", sweeps.ErrStorage, err)
 	}
 	if a.Config.Login() != m.Address() && !m.Is(a.Config.Home) {
-		a.noteLogin(m)
+		a.reportNewLogin(m)
 	}
 	return home.SaveSSHLogin(a.Config.Home, m)
 }
 
-// leaveThisMachine stops the local coordinator once all of its workers have moved to the server, and names the sweeps that stay behind.
-func (a *commands) leaveThisMachine(ctx context.Context, g home.Greeting) error {
-	hosts, err := a.hosts()
+// retireLocalCoordinator stops the local coordinator once all of its workers have moved to the server, and names the sweeps that stay behind.
+func (a *commands) retireLocalCoordinator(ctx context.Context, g home.Greeting) error {
+	hosts, err := a.listedHosts()
 	sharesHome := g.Home == a.Config.Home && g.Machine == home.Machine(a.Config.Home)
-	if err != nil || sharesHome || slices.ContainsFunc(hosts, func(h upHost) bool { return !h.ForServer }) {
+	if err != nil || sharesHome || slices.ContainsFunc(hosts, func(h hostRecord) bool { return !h.ForServer }) {
 		return err
 	}
 	if _, err := a.stopCoordinator(ctx, coordinatorRequest{}); err != nil {
@@ -209,17 +209,17 @@ func (a *commands) leaveThisMachine(ctx context.Context, g home.Greeting) error 
 	return err
 }
 
-// downServer stops the coordinator on the server. Its home stays, and so does the login, unless the server is to be forgotten.
-func (a *commands) downServer(ctx context.Context, m home.Remote, request coordinatorRequest, forget bool) error {
+// stopServerCoordinator stops the coordinator on the server. Its home stays, and so does the login, unless the server is to be forgotten.
+func (a *commands) stopServerCoordinator(ctx context.Context, m home.Remote, request coordinatorRequest, forget bool) error {
 	var reply coordinatorReply
 	err := m.SSH().Call(ctx, m.Program, request, &reply, m.Args("launch", "coordinator")...)
 	unreachable := errors.Is(err, launch.ErrUnreachable)
-	a.noteJobs(reply)
+	a.reportCanceledJobs(reply)
 	switch {
 	case reply.Launches && request.UnlessLaunches:
 		return nil
 	case unreachable && forget:
-		err = a.PrintResult(object{"coordinator": "forgotten"}, "coordinator: forgotten; %s is unreachable, so it may still be running", m.Host)
+		err = a.PrintResult(jsonObject{"coordinator": "forgotten"}, "coordinator: forgotten; %s is unreachable, so it may still be running", m.Host)
 	case unreachable:
 		return fmt.Errorf("%w: cannot stop the coordinator on %s: %w\nhint: add --forget to stop using that host", sweeps.ErrUnavailable, m.Host, err)
 	case errors.Is(err, launch.ErrNoProgram): // the machine was reset
@@ -227,7 +227,7 @@ func (a *commands) downServer(ctx context.Context, m home.Remote, request coordi
 	case err != nil:
 		return fmt.Errorf("cannot stop the coordinator on %s: %w", m.Host, err)
 	case reply.Change == coordinatorStopped:
-		err = a.PrintResult(object{"coordinator": "stopped"}, "coordinator: stopped; its sweeps stay in %s on %s, and resume at the next %s --on %[2]s",
+		err = a.PrintResult(jsonObject{"coordinator": "stopped"}, "coordinator: stopped; its sweeps stay in %s on %s, and resume at the next %s --on %[2]s",
 			m.Home, m.Host, reply.restartCommand())
 	default:
 		a.Note("no coordinator that swath up started is running on %s", m.Host)

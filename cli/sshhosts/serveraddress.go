@@ -18,9 +18,9 @@ import (
 // probeTimeout limits the wait for a port behind a firewall that drops packets.
 const probeTimeout = 5 * time.Second
 
-// forServer returns the request with an address at which this machine reaches the server. On the server itself, it removes the command
+// withReachableServer returns the request with an address at which this machine reaches the server. On the server itself, it removes the command
 // that would stop the machine. That is decided here, because one machine may have several names in the user's ssh configuration.
-func (r hereRequest) forServer(ctx context.Context) (hereRequest, error) {
+func (r workerRequest) withReachableServer(ctx context.Context) (workerRequest, error) {
 	addresses := r.Server.Addresses
 	_, port, _ := net.SplitHostPort(r.Coordinator) // the coordinator has reported it
 	if isThisMachine(*r.Server) {

@@ -21,7 +21,7 @@ import (
 const sshScheme = home.SSHScheme
 
 // sshFlags are the options of ssh that GPU providers print with a host. Unlike other flags, each belongs to a host near it.
-type sshFlags struct{ given []sshOption }
+type sshFlags struct{ options []sshOption }
 
 // sshOption is one use of such a flag.
 type sshOption struct {
@@ -36,7 +36,7 @@ func (f sshFlag) Set(value string) error { return f(value) }
 func (sshFlag) String() string           { return "" }
 func (sshFlag) Type() string             { return "string" }
 
-func (s *sshFlags) add(f *pflag.FlagSet) {
+func (s *sshFlags) addFlags(f *pflag.FlagSet) {
 	for _, flag := range []struct{ name, short, usage string }{
 		{"port", "p", "SSH `PORT` of the host"},
 		{"identity", "i", "`FILE` with the private SSH key for the host"},
@@ -45,7 +45,7 @@ func (s *sshFlags) add(f *pflag.FlagSet) {
 		{"login", "l", "log in to the host as `USER`"},
 	} {
 		f.VarP(sshFlag(func(value string) error {
-			s.given = append(s.given, sshOption{"-" + flag.short, value, f.NArg()})
+			s.options = append(s.options, sshOption{"-" + flag.short, value, f.NArg()})
 			return nil
 		}), flag.name, flag.short, flag.usage)
 	}
@@ -56,8 +56,8 @@ func (s *sshFlags) add(f *pflag.FlagSet) {
 	}
 }
 
-// hosts returns the hosts of a command line. The word ssh begins a pasted command, and an argument with spaces is a whole one.
-func (s *sshFlags) hosts(args []string) (hosts []upHost, err error) {
+// parseHosts returns the hosts of a command line. The word ssh begins a pasted command, and an argument with spaces is a whole one.
+func (s *sshFlags) parseHosts(args []string) (hosts []hostRecord, err error) {
 	var command sshCommand
 	end := func() {
 		found, problem := command.hosts()
@@ -66,7 +66,7 @@ func (s *sshFlags) hosts(args []string) (hosts []upHost, err error) {
 		command = sshCommand{}
 	}
 	for i := range len(args) + 1 {
-		for _, option := range s.given {
+		for _, option := range s.options {
 			if option.position == i {
 				option.position = len(command.names)
 				command.options = append(command.options, option)
@@ -77,13 +77,13 @@ func (s *sshFlags) hosts(args []string) (hosts []upHost, err error) {
 			end()
 		case len(strings.Fields(args[i])) > 1:
 			end()
-			found, problem := quotedHosts(args[i])
+			found, problem := parseQuotedSSHCommand(args[i])
 			hosts, err = append(hosts, found...), errors.Join(err, problem)
 		default:
 			command.names = append(command.names, args[i])
 		}
 	}
-	var unique []upHost
+	var unique []hostRecord
 	for _, h := range hosts {
 		if !slices.Contains(hostNames(unique), h.Host) {
 			unique = append(unique, h)
@@ -92,16 +92,16 @@ func (s *sshFlags) hosts(args []string) (hosts []upHost, err error) {
 	return unique, err
 }
 
-// quotedHosts returns the hosts of an ssh command that is a single argument.
-func quotedHosts(command string) ([]upHost, error) {
+// parseQuotedSSHCommand returns the hosts of an ssh command that is a single argument.
+func parseQuotedSSHCommand(command string) ([]hostRecord, error) {
 	var s sshFlags
 	f := pflag.NewFlagSet("ssh", pflag.ContinueOnError)
 	f.SetOutput(io.Discard)
-	s.add(f)
+	s.addFlags(f)
 	if err := f.Parse(strings.Fields(command)); err != nil {
 		return nil, fmt.Errorf("%q: %w\nhint: put other ssh options in ~/.ssh/config", command, err)
 	}
-	return s.hosts(f.Args())
+	return s.parseHosts(f.Args())
 }
 
 // sshCommand is a list of hosts with options between them.
@@ -112,7 +112,7 @@ type sshCommand struct {
 
 // hosts assigns the options to the hosts. If a flag is first used before all hosts, each use applies to the hosts up to its next use.
 // Otherwise, each use applies to the host before it.
-func (c sshCommand) hosts() ([]upHost, error) {
+func (c sshCommand) hosts() ([]hostRecord, error) {
 	if len(c.names) == 0 && len(c.options) > 0 {
 		return nil, fmt.Errorf("%s %s belongs to no host\nhint: write it after its host", c.options[0].flag, c.options[0].value)
 	}
@@ -132,11 +132,11 @@ func (c sshCommand) hosts() ([]upHost, error) {
 			own[i] = append(own[i], o)
 		}
 	}
-	hosts := make([]upHost, len(c.names))
+	hosts := make([]hostRecord, len(c.names))
 	for i, name := range c.names {
 		hosts[i].Host = name
 		for _, o := range own[i] {
-			if err := hosts[i].apply(o); err != nil {
+			if err := hosts[i].applySSHOption(o); err != nil {
 				return nil, fmt.Errorf("%s %s %s: %w", name, o.flag, o.value, err)
 			}
 		}
@@ -144,8 +144,8 @@ func (c sshCommand) hosts() ([]upHost, error) {
 	return hosts, nil
 }
 
-// apply adds an ssh option to the host.
-func (h *upHost) apply(o sshOption) (err error) {
+// applySSHOption adds an ssh option to the host.
+func (h *hostRecord) applySSHOption(o sshOption) (err error) {
 	switch o.flag {
 	case "-p":
 		h.Host, err = withPort(h.Host, o.value)
@@ -193,9 +193,9 @@ func withPort(host, port string) (string, error) {
 	return sshScheme + user + net.JoinHostPort(host, strconv.FormatUint(n, 10)), nil
 }
 
-// sshMistake returns a likely reason why ssh has failed, or "". It is not checked beforehand, because an agent may replace a missing
+// sshFailureHint returns a likely reason why ssh has failed, or "". It is not checked beforehand, because an agent may replace a missing
 // key, and an alias may contain a colon.
-func (h upHost) sshMistake() string {
+func (h hostRecord) sshFailureHint() string {
 	if host, port, err := net.SplitHostPort(h.Host); err == nil && !strings.HasPrefix(h.Host, sshScheme) {
 		return fmt.Sprintf("write the port as in ssh: %s -p %s", host, port)
 	}

@@ -20,17 +20,17 @@ func (a *commands) linkCommand() *cobra.Command {
 		Use: "link HOST SOCKET", Short: "Keep an ssh connection through which a worker reaches the coordinator", Hidden: true, Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ssh.Host = args[0]
-			return a.keepLink(cmd.Context(), ssh, args[1])
+			return a.keepTunnelOpen(cmd.Context(), ssh, args[1])
 		},
 	}
 	cmd.Flags().StringArrayVar(&ssh.Options, "ssh-arg", nil, "pass `ARG` to ssh; repeatable")
 	return cmd
 }
 
-// keepLink keeps the worker on a host connected to the coordinator until it is stopped. The coordinator is the one that
-// --coordinator names, or else the one on this home. If the first attempt fails, keepLink returns the error, so that
+// keepTunnelOpen keeps the worker on a host connected to the coordinator until it is stopped. The coordinator is the one that
+// --coordinator names, or else the one on this home. If the first attempt fails, keepTunnelOpen returns the error, so that
 // swath up can report it.
-func (a *commands) keepLink(ctx context.Context, ssh launch.SSH, socket string) error {
+func (a *commands) keepTunnelOpen(ctx context.Context, ssh launch.SSH, socket string) error {
 	log := a.Logger(a.Stderr, slog.LevelInfo)
 	const shortest, longest = time.Second, 30 * time.Second
 	wait, connected := shortest, false
@@ -40,9 +40,9 @@ func (a *commands) keepLink(ctx context.Context, ssh launch.SSH, socket string) 
 			addr = home.Address(a.Config.Home)
 		}
 		if addr != "" {
-			err := a.tunnel(ctx, ssh, socket, addr, func() {
+			err := a.runTunnel(ctx, ssh, socket, addr, func() {
 				wait, connected = shortest, true
-				_ = a.PrintJSON(object{"event": launch.EventReady, "coordinator": addr}) // the tunnel works without its log
+				_ = a.PrintJSON(jsonObject{"event": launch.EventReady, "coordinator": addr}) // the tunnel works without its log
 			})
 			switch {
 			case ctx.Err() != nil:
@@ -50,7 +50,7 @@ func (a *commands) keepLink(ctx context.Context, ssh launch.SSH, socket string) 
 			case !connected:
 				return err
 			}
-			_ = a.PrintJSON(object{"event": launch.EventNotReady}) // swath up then replaces this process instead of waiting for it
+			_ = a.PrintJSON(jsonObject{"event": launch.EventNotReady}) // swath up then replaces this process instead of waiting for it
 			log.Warn("the SSH connection closed; reconnecting", "host", ssh.Host, "err", err)
 		}
 		select {
@@ -62,8 +62,8 @@ func (a *commands) keepLink(ctx context.Context, ssh launch.SSH, socket string) 
 	}
 }
 
-// tunnel is a connection for as long as the coordinator stays at its address.
-func (a *commands) tunnel(ctx context.Context, ssh launch.SSH, socket, addr string, up func()) error {
+// runTunnel is a connection for as long as the coordinator stays at its address.
+func (a *commands) runTunnel(ctx context.Context, ssh launch.SSH, socket, addr string, up func()) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	if a.Config.Coordinator == "" {

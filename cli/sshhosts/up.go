@@ -90,11 +90,11 @@ swath down HOST --forget. With HOST, all other worker flags return to their defa
 					return errors.New("--on needs a HOST")
 				}
 			}
-			return a.upHosts(cmd.Context(), args, opt)
+			return a.runUp(cmd.Context(), args, opt)
 		},
 	}
-	addPassedFlags(cmd.Flags())
-	opt.ssh.add(cmd.Flags())
+	addWorkerFlags(cmd.Flags())
+	opt.ssh.addFlags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.remoteHome, "remote-home", "", "keep the binary, data, environments, checkpoints and temporary files in `DIR` on the hosts (default ~/.swath)")
 	cmd.Flags().BoolVar(&opt.status, "status", false, "show the state of the workers instead of starting them")
 	addBinaryFlag(cmd.Flags(), &opt.binary)
@@ -103,14 +103,14 @@ swath down HOST --forget. With HOST, all other worker flags return to their defa
 	return a.WithJSON("one line per host", cmd)
 }
 
-// upHosts starts workers on the hosts in args, or on the recorded hosts, or prints their status.
-func (a *commands) upHosts(ctx context.Context, args []string, opt upOptions) error {
-	named, err := opt.ssh.hosts(args)
+// runUp starts workers on the hosts in args, or on the recorded hosts, or prints their status.
+func (a *commands) runUp(ctx context.Context, args []string, opt upOptions) error {
+	named, err := opt.ssh.parseHosts(args)
 	if err != nil {
 		return err
 	}
 	if opt.status {
-		return a.upStatus(ctx, hostNames(named))
+		return a.printHostStatuses(ctx, hostNames(named))
 	}
 	if err := opt.applyLauncher(len(named) > 0); err != nil {
 		return err
@@ -129,32 +129,32 @@ func (a *commands) upHosts(ctx context.Context, args []string, opt upOptions) er
 		h.Binary = opt.binary
 		h.Args = opt.workerFlags
 		h.RemoteHome = opt.remoteHome
-		h, dropped := h.completed(slices.Concat(known, stopped))
+		h, dropped := h.withSavedSettings(slices.Concat(known, stopped))
 		if !exitsWhenIdle(h.Args) && flagValue(h.Args, "on-idle-exit") != "" {
 			return ErrNoIdleExit
 		}
 		if len(dropped) > 0 {
-			a.Note("note: %s: no longer using %s", h.Host, shellWords(dropped))
+			a.Note("note: %s: no longer using %s", h.Host, quoteArgs(dropped))
 		}
 		named[i] = h
 	}
-	on, err := a.chooseServer(opt, named, known)
+	server, err := a.chooseServer(opt, named, known)
 	if err != nil {
 		return err
 	}
 	hosts := named
 	for _, h := range known {
-		movesToServer := on != nil && !h.ForServer
+		movesToServer := server != nil && !h.ForServer
 		affected := movesToServer || len(opt.coordinatorFlags) > 0 // its coordinator may get another address
 		if len(named) == 0 || (affected && !slices.Contains(hostNames(named), h.Host)) {
 			hosts = append(hosts, h)
 		}
 	}
 	switch {
-	case len(hosts) > 0, on != nil, opt.coordinatorFlags.launches(), home.Launcher(a.Config.Home) != "":
-		return a.up(ctx, hosts, on, opt)
+	case len(hosts) > 0, server != nil, opt.coordinatorFlags.hasLauncher(), home.Launcher(a.Config.Home) != "":
+		return a.startCluster(ctx, hosts, server, opt)
 	case len(stopped) > 0:
-		return fmt.Errorf("swath up needs at least one SSH host\nhint: name the hosts again; these were stopped: %s", shellWords(hostNames(stopped)))
+		return fmt.Errorf("swath up needs at least one SSH host\nhint: name the hosts again; these were stopped: %s", quoteArgs(hostNames(stopped)))
 	}
 	return errors.New("swath up needs at least one SSH host\nhint: see `swath up --help`")
 }
@@ -171,8 +171,8 @@ func (opt upOptions) check(hasHosts bool) error {
 	return nil
 }
 
-// addPassedFlags adds the flags that up passes on to the workers.
-func addPassedFlags(f *pflag.FlagSet) {
+// addWorkerFlags adds the flags that up passes on to the workers.
+func addWorkerFlags(f *pflag.FlagSet) {
 	config.AddWorkerFlags(f)
 	AddIdleFlags(f)
 }
@@ -189,7 +189,7 @@ func flagValue(args []string, name string) string {
 // for this machine.
 func workerArgs(f *pflag.FlagSet) (args []string) {
 	own := pflag.NewFlagSet("worker", pflag.ContinueOnError)
-	addPassedFlags(own)
+	addWorkerFlags(own)
 	for _, arg := range givenFlags(f, own).args() {
 		flag, value, _ := strings.Cut(arg, "=")
 		args = append(args, flag, value)
@@ -197,8 +197,8 @@ func workerArgs(f *pflag.FlagSet) (args []string) {
 	return args
 }
 
-// up starts the coordinator, on a server unless on is nil, and then the workers.
-func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt upOptions) error {
+// startCluster starts the coordinator, on a server unless on is nil, and then the workers.
+func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *home.Remote, opt upOptions) error {
 	program, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find the swath binary: %w", err)
@@ -207,15 +207,15 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 		return fmt.Errorf("%w: create the directory for the list of hosts: %w", sweeps.ErrStorage, err)
 	}
 	// The repairer would compete for the hosts, and may be a version that knows no server.
-	if repaired, err := a.repairer().Stop(ctx, syscall.SIGTERM); err == nil && repaired {
-		defer func() { _ = a.keepRepairing(context.WithoutCancel(ctx), program) }() // after a success, it is running already
+	if repaired, err := a.repairProcess().Stop(ctx, syscall.SIGTERM); err == nil && repaired {
+		defer func() { _ = a.ensureRepairProcess(context.WithoutCancel(ctx), program) }() // after a success, it is running already
 	}
 	var cl *home.Client
 	var coordinator coordinatorReply
 	if on != nil {
-		cl, coordinator, err = a.upServer(ctx, *on, opt)
+		cl, coordinator, err = a.ensureServerCoordinator(ctx, *on, opt)
 	} else {
-		cl, coordinator, err = a.upLocal(ctx, opt.coordinatorFlags)
+		cl, coordinator, err = a.ensureLocalCoordinator(ctx, opt.coordinatorFlags)
 	}
 	if err != nil {
 		return err
@@ -224,26 +224,26 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 	if coordinator.Change == coordinatorStarted {
 		server.NewHost(a.App).NoteResumed(ctx, cl)
 	}
-	name, err := home.Name(a.nameFile())
+	name, err := home.Name(a.homeNameFile())
 	if err != nil {
 		return err
 	}
-	known, err := a.hosts()
+	known, err := a.listedHosts()
 	if err != nil {
 		return err
 	}
 	s := &upSession{a, cl, name, program, slices.Concat(known, hosts), coordinator.Change == coordinatorReconfigured}
 	var wg sync.WaitGroup
 	failed := make([]error, len(hosts))
-	turns := prompts{hosts: len(hosts)}
+	turns := passwordPromptLock{hosts: len(hosts)}
 	for i, host := range hosts {
 		wg.Go(func() {
-			defer turns.await(ctx, host)()
+			defer turns.acquire(ctx, host)()
 			began := console.Now()
-			started, err := s.start(ctx, host, false)
+			started, err := s.startWorker(ctx, host, false)
 			failed[i] = err
 			if err != nil {
-				a.hostFailed(host, "cannot start a worker", err)
+				a.reportHostError(host, "cannot start a worker", err)
 				return
 			}
 			a.printWorkerReady(host, started, began)
@@ -254,7 +254,7 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 		return app.ErrInterrupted
 	}
 	if on != nil {
-		if err := a.leaveThisMachine(ctx, cl.Link.Greeting()); err != nil {
+		if err := a.retireLocalCoordinator(ctx, cl.Link.Greeting()); err != nil {
 			return err
 		}
 	}
@@ -266,15 +266,15 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 		a.Note("no host has a worker from swath up\nhint: start workers with `swath up HOST...`")
 	}
 	if len(hosts) == 0 || slices.Contains(failed, nil) {
-		if err := s.noteLifetime(); err != nil {
+		if err := s.reportWorkerDependencies(); err != nil {
 			return err
 		}
 	}
 	if slices.Contains(failed, nil) {
-		if slices.ContainsFunc(hosts, func(h upHost) bool { return exitsWhenIdle(h.Args) && flagValue(h.Args, "on-idle-exit") == "" }) {
+		if slices.ContainsFunc(hosts, func(h hostRecord) bool { return exitsWhenIdle(h.Args) && flagValue(h.Args, "on-idle-exit") == "" }) {
 			a.Note("note: --idle-exit stops only the worker; a rented machine is billed until you stop it\nhint: pass the provider's stop command with --on-idle-exit")
 		}
-		if err := a.keepRepairing(ctx, program); err != nil {
+		if err := a.ensureRepairProcess(ctx, program); err != nil {
 			return err
 		}
 	}
@@ -285,7 +285,7 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 }
 
 // printWorkerReady reports a started worker, and the settings that its host keeps.
-func (a *commands) printWorkerReady(host upHost, started startedWorker, began time.Time) {
+func (a *commands) printWorkerReady(host hostRecord, started startedWorker, began time.Time) {
 	through, python := "", ""
 	if started.Python != "" {
 		python = "; Python: " + started.Python
@@ -293,7 +293,7 @@ func (a *commands) printWorkerReady(host upHost, started startedWorker, began ti
 	if started.through == throughSSH {
 		through = ", through ssh"
 	}
-	_ = a.PrintResult(object{"host": host.Host, "worker": started.Worker, "state": "ready", "python": started.Python}, // the exit code is about the workers
+	_ = a.PrintResult(jsonObject{"host": host.Host, "worker": started.Worker, "state": "ready", "python": started.Python}, // the exit code is about the workers
 		"%s: worker %s ready: %s%s (%s)%s", host.Host, started.Worker, plural.Count(started.Slots, "slot"),
 		through, console.Now().Sub(began).Round(100*time.Millisecond), python)
 	if started.OnServer && flagValue(host.Args, "on-idle-exit") != "" {
@@ -301,14 +301,14 @@ func (a *commands) printWorkerReady(host upHost, started startedWorker, began ti
 		a.Warn("%s: --on-idle-exit does not apply to this host, because it runs the coordinator; a rented machine is billed until you stop it", host.Host)
 	}
 	if kept := host.keptSettings(); len(kept) > 0 {
-		a.Note("%s: using %s", host.Host, shellWords(kept))
+		a.Note("%s: using %s", host.Host, quoteArgs(kept))
 	}
 }
 
-// noteLifetime says what the new workers depend on.
-func (s *upSession) noteLifetime() error {
-	hosts, err := s.commands.hosts()
-	tunneled := slices.ContainsFunc(hosts, func(h upHost) bool { return h.Through == throughSSH })
+// reportWorkerDependencies says what the new workers depend on.
+func (s *upSession) reportWorkerDependencies() error {
+	hosts, err := s.commands.listedHosts()
+	tunneled := slices.ContainsFunc(hosts, func(h hostRecord) bool { return h.Through == throughSSH })
 	switch {
 	case err != nil:
 	case s.cl.OverSSH():
@@ -319,8 +319,8 @@ func (s *upSession) noteLifetime() error {
 	return err
 }
 
-// upLocal returns a client of the coordinator when there is no server. If that is the home's own, upLocal starts or upgrades it.
-func (a *commands) upLocal(ctx context.Context, flags flagValues) (cl *home.Client, reply coordinatorReply, err error) {
+// ensureLocalCoordinator returns a client of the coordinator when there is no server. If that is the home's own, ensureLocalCoordinator starts or upgrades it.
+func (a *commands) ensureLocalCoordinator(ctx context.Context, flags flagValues) (cl *home.Client, reply coordinatorReply, err error) {
 	cl, err = a.connect(ctx)
 	missing, own := errors.Is(err, sweeps.ErrUnavailable), err == nil && home.IsOwnAddress(a.Config.Home, cl.Addr)
 	if a.Config.Coordinator != "" || (!missing && !own) {
@@ -335,7 +335,7 @@ func (a *commands) upLocal(ctx context.Context, flags flagValues) (cl *home.Clie
 	if reply, err = a.ensureCoordinator(ctx, coordinatorRequest{Flags: flags}); err != nil {
 		return nil, reply, err
 	}
-	a.noteCoordinator(reply, home.Address(a.Config.Home), a.Config.Home)
+	a.reportCoordinatorChange(reply, home.Address(a.Config.Home), a.Config.Home)
 	if url := home.PageAddress(a.Config.Home); url != "" && reply.Change != "" {
 		a.Note("dashboard: %s", server.DashboardLink(ctx, a.App, url))
 	}

@@ -41,7 +41,7 @@ func TestPastedSSHCommands(t *testing.T) {
 	} {
 		var s sshFlags
 		f := pflag.NewFlagSet("up", pflag.ContinueOnError)
-		s.add(f)
+		s.addFlags(f)
 		args := strings.Fields(line)
 		for i := range args {
 			args[i] = strings.ReplaceAll(args[i], "_", " ")
@@ -49,7 +49,7 @@ func TestPastedSSHCommands(t *testing.T) {
 		if err := f.Parse(args); err != nil {
 			t.Fatal(err)
 		}
-		hosts, err := s.hosts(f.Args())
+		hosts, err := s.parseHosts(f.Args())
 		var list []string
 		for _, h := range hosts {
 			list = append(list, fmt.Sprintf("%s%v", h.Host, h.SSH))
@@ -69,11 +69,11 @@ func TestReplyOfAHost(t *testing.T) {
 		"Welcome\n{}\n" + `{"worker":"ab12","slots":3}` + "\n":                 false,
 		"Welcome\nworker ab12 ready: 3 slots for the coordinator at unix:/s\n": true,
 	} {
-		if reply, released, err := parseHereReply(out); err != nil || released != wantReleased || reply.Worker != "ab12" || reply.Slots != 3 {
+		if reply, released, err := parseWorkerReply(out); err != nil || released != wantReleased || reply.Worker != "ab12" || reply.Slots != 3 {
 			t.Errorf("%q: got %+v, %v, %v", out, reply, released, err)
 		}
 	}
-	if reply, _, err := parseHereReply("the GPU is not ready: try later\n"); err == nil {
+	if reply, _, err := parseWorkerReply("the GPU is not ready: try later\n"); err == nil {
 		t.Errorf("a banner was taken for the reply %+v", reply)
 	}
 }
@@ -110,19 +110,19 @@ func TestHostsShareARemoteHome(t *testing.T) {
 
 func TestKnownHostKeepsItsSettings(t *testing.T) {
 	const before = "--idle-exit 1m --on-idle-exit stop --shared-checkpoints /v --slots 2"
-	known := []upHost{{Host: "h", RemoteHome: "/v/swath", Args: strings.Fields(before)}}
+	known := []hostRecord{{Host: "h", RemoteHome: "/v/swath", Args: strings.Fields(before)}}
 	for given, want := range map[string][2]string{ // the flags, and those that are dropped
 		"--slots 2":                {before, ""},
 		"--on-idle-exit halt":      {"--idle-exit 1m --on-idle-exit halt --shared-checkpoints /v", "--slots 2"},
 		"--idle-exit 0s --slots 1": {"--idle-exit 0s --shared-checkpoints /v --slots 1", "--on-idle-exit stop"},
 	} {
-		h, dropped := upHost{Host: "h", Args: strings.Fields(given)}.completed(known)
+		h, dropped := hostRecord{Host: "h", Args: strings.Fields(given)}.withSavedSettings(known)
 		if got := [2]string{strings.Join(h.Args, " "), strings.Join(dropped, " ")}; got != want || h.RemoteHome != "/v/swath" {
 			t.Errorf("%s: got %q in %s, want %q", given, got, h.RemoteHome, want)
 		}
 	}
-	h, _ := upHost{Host: "h", Args: []string{"--idle-exit", "0s", "--shared-checkpoints", ""}}.completed(known)
-	if got := shellWords(h.keptSettings()); got != "--remote-home /v/swath" {
+	h, _ := hostRecord{Host: "h", Args: []string{"--idle-exit", "0s", "--shared-checkpoints", ""}}.withSavedSettings(known)
+	if got := quoteArgs(h.keptSettings()); got != "--remote-home /v/swath" {
 		t.Errorf("after clearing the settings, the host has %s", got)
 	}
 }
@@ -130,9 +130,9 @@ func TestKnownHostKeepsItsSettings(t *testing.T) {
 func TestHintsForHosts(t *testing.T) {
 	missing := filepath.Join(t.TempDir(), "key")
 	for want, got := range map[string]string{
-		"root@h -p 22":              upHost{Host: "root@h:22"}.sshMistake(),
-		missing + " does not exist": upHost{Host: "ssh://h:22", SSH: []string{"-i", missing}}.sshMistake(),
-		"listed as ssh://root@h:22": new(commands).unknownHost("root@h", []upHost{{Host: "ssh://root@h:22"}}).Error(),
+		"root@h -p 22":              hostRecord{Host: "root@h:22"}.sshFailureHint(),
+		missing + " does not exist": hostRecord{Host: "ssh://h:22", SSH: []string{"-i", missing}}.sshFailureHint(),
+		"listed as ssh://root@h:22": new(commands).unknownHostError("root@h", []hostRecord{{Host: "ssh://root@h:22"}}).Error(),
 		"failed (exit status 7)":    describeAbsence(&IdleExit{CommandError: "exit status 7"}, false, nil),
 		"killed or crashed":         describeAbsence(nil, false, nil),
 		"is not connected":          describeAbsence(nil, true, nil),

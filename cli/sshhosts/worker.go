@@ -25,40 +25,40 @@ type upSession struct {
 	cl      *home.Client
 	name    string // of this home, on all machines
 	program string
-	hosts   []upHost // the recorded hosts, and those that are being added
-	replace bool     // the coordinator has new flags, so running workers may need a certificate
+	hosts   []hostRecord // the recorded hosts, and those that are being added
+	replace bool         // the coordinator has new flags, so running workers may need a certificate
 }
 
 // startedWorker is the outcome of starting a worker.
 type startedWorker struct {
-	hereReply
-	through string // as in upHost
+	workerReply
+	through string // as in hostRecord
 }
 
-// start starts a worker on a host, and records the host. With repair, a worker that has exited because it was idle is not restarted.
-func (s *upSession) start(ctx context.Context, h upHost, repair bool) (w startedWorker, err error) {
+// startWorker starts a worker on a host, and records the host. With repair, a worker that has exited because it was idle is not restarted.
+func (s *upSession) startWorker(ctx context.Context, h hostRecord, repair bool) (w startedWorker, err error) {
 	moves := h.ForServer != s.cl.OverSSH()
 	h.ForServer = s.cl.OverSSH()
-	p, m, err := s.install(ctx, s.ssh(h), s.program, h.Binary)
+	p, m, err := s.installBinary(ctx, s.ssh(h), s.program, h.Binary)
 	if err != nil {
 		return w, err
 	}
-	r := hereRequest{Name: s.name, Key: h.Key, Worker: append([]string{"--name", h.Host}, h.Args...), Repair: repair, JSON: true, Move: moves, Replace: s.replace}
+	r := workerRequest{Name: s.name, Key: h.Key, Worker: append([]string{"--name", h.Host}, h.Args...), Repair: repair, JSON: true, Move: moves, Replace: s.replace}
 	for _, other := range s.hosts {
-		r.Listed = append(r.Listed, other.owner())
+		r.Listed = append(r.Listed, other.ownerID())
 	}
-	r.Owner = h.owner()
+	r.Owner = h.ownerID()
 	r.CoordinatorID = s.coordinatorID()
 	w.through = throughSSH
 	if h.ForServer { // a tunnel would depend on this machine
 		g := s.cl.Link.Greeting()
 		r.Server = &g
-		if w.hereReply, err = s.ask(ctx, h, p, r, g.Addresses[0]); err != nil {
+		if w.workerReply, err = s.sendWorkerRequest(ctx, h, p, r, g.Addresses[0]); err != nil {
 			return w, err
 		}
 		w.through = cmp.Or(w.Coordinator, g.Addresses[0])
 	} else if addr := server.PublicAddress(s.cl); !server.IsLoopbackAddress(addr) {
-		if w.hereReply, err = s.ask(ctx, h, p, r, addr); err == nil {
+		if w.workerReply, err = s.sendWorkerRequest(ctx, h, p, r, addr); err == nil {
 			w.through = addr
 		} else if ended := (*launch.EndedError)(nil); !errors.As(err, &ended) || ended.Code != app.ExitUnavailable {
 			return w, err
@@ -67,10 +67,10 @@ func (s *upSession) start(ctx context.Context, h upHost, repair bool) (w started
 	if w.through == throughSSH {
 		// The socket is never in the remote home, because many network volumes do not support sockets.
 		socket := strings.Join([]string{m.Home, ".swath", "up", socketName(s.name, h.Host)}, "/")
-		if err := s.connectBack(ctx, h, socket); err != nil {
+		if err := s.ensureReverseTunnel(ctx, h, socket); err != nil {
 			return w, fmt.Errorf("open an SSH tunnel to the coordinator: %w", err)
 		}
-		if w.hereReply, err = s.ask(ctx, h, p, r, "unix:"+socket); err != nil {
+		if w.workerReply, err = s.sendWorkerRequest(ctx, h, p, r, "unix:"+socket); err != nil {
 			return w, err
 		}
 	}
@@ -78,7 +78,7 @@ func (s *upSession) start(ctx context.Context, h upHost, repair bool) (w started
 		s.Warn("%s: %s", h.Host, warning)
 	}
 	if w.through != throughSSH || w.Exited != nil {
-		if _, err := s.link(h.Host).Stop(ctx, syscall.SIGTERM); err != nil {
+		if _, err := s.tunnelProcess(h.Host).Stop(ctx, syscall.SIGTERM); err != nil {
 			return w, err
 		}
 	}
@@ -86,7 +86,7 @@ func (s *upSession) start(ctx context.Context, h upHost, repair bool) (w started
 	h.Exited = w.Exited
 	h.Through = w.through
 	h.Program = h.ssh().Path(p)
-	return w, s.keepHost(h)
+	return w, s.saveHost(h)
 }
 
 // coordinatorID returns the ID of the coordinator's home, or "" if it is not known.
@@ -100,7 +100,7 @@ func (s *upSession) coordinatorID() string {
 	return ""
 }
 
-func (s *upSession) ssh(h upHost) launch.SSH {
+func (s *upSession) ssh(h hostRecord) launch.SSH {
 	ssh := h.ssh()
 	ssh.Unattended = s.Config.Unattended
 	return ssh
@@ -112,20 +112,20 @@ func socketName(home, host string) string {
 	return home + "-" + hostDigest(host) + ".socket"
 }
 
-// ask starts a worker on the host for the coordinator at an address. It creates a token for the worker if the
+// sendWorkerRequest starts a worker on the host for the coordinator at an address. It creates a token for the worker if the
 // coordinator has members.
-func (s *upSession) ask(ctx context.Context, h upHost, p launch.Program, r hereRequest, addr string) (hereReply, error) {
+func (s *upSession) sendWorkerRequest(ctx context.Context, h hostRecord, p launch.Program, r workerRequest, addr string) (workerReply, error) {
 	r.Coordinator = addr
 	if s.cl.Member {
 		_, secret, err := s.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker, Name: h.Host, Uses: 1}, 10*time.Minute)
 		if err != nil {
-			return hereReply{}, err
+			return workerReply{}, err
 		}
 		r.Join = addr + "/" + secret
 	}
 	text, err := json.Marshal(r)
 	if err != nil {
-		return hereReply{}, err
+		return workerReply{}, err
 	}
 	args := []string{"launch", "here"}
 	if h.RemoteHome != "" { // an older binary refuses the flag, whereas it would ignore a field of the request
@@ -133,17 +133,17 @@ func (s *upSession) ask(ctx context.Context, h upHost, p launch.Program, r hereR
 	}
 	out, err := s.ssh(h).Run(ctx, h.ssh().Path(p), text, args...)
 	if err != nil {
-		return hereReply{}, err
+		return workerReply{}, err
 	}
-	reply, released, err := parseHereReply(out)
+	reply, released, err := parseWorkerReply(out)
 	if released && exitsWhenIdle(h.Args) {
 		reply.Problems = append(reply.Problems, p.File+" is an older version of swath, so its worker is restarted after --idle-exit")
 	}
 	return reply, err
 }
 
-// connectBack keeps a connection to the host, through which its worker reaches the coordinator.
-func (s *upSession) connectBack(ctx context.Context, h upHost, socket string) error {
+// ensureReverseTunnel keeps a connection to the host, through which its worker reaches the coordinator.
+func (s *upSession) ensureReverseTunnel(ctx context.Context, h hostRecord, socket string) error {
 	command := []string{s.program, "launch", "link", h.Host, socket, "--home", s.Config.Home}
 	if s.cl.Addr != home.Address(s.Config.Home) {
 		command = append(command, "--coordinator", s.cl.Addr)
@@ -151,5 +151,5 @@ func (s *upSession) connectBack(ctx context.Context, h upHost, socket string) er
 	for _, option := range h.SSH {
 		command = append(command, "--ssh-arg="+option)
 	}
-	return s.link(h.Host).Keep(ctx, command)
+	return s.tunnelProcess(h.Host).Keep(ctx, command)
 }

@@ -39,7 +39,7 @@ those of removed sweeps. For the output of a trial, use swath logs.`,
 			if strings.Contains(sweep, "/") {
 				return fmt.Errorf("%q is a trial, but the audit log is kept per sweep\nhint: for the trial's output, run `swath logs %s`", sweep, sweep)
 			}
-			return a.log(cmd.Context(), sweep, opt)
+			return a.printAuditLog(cmd.Context(), sweep, opt)
 		},
 	}
 	cmd.Flags().IntVar(&opt.limit, "limit", 50, "maximum number of entries; 0 for all")
@@ -47,37 +47,37 @@ those of removed sweeps. For the output of a trial, use swath logs.`,
 	return cmd
 }
 
-func (a *commands) log(ctx context.Context, sweep string, opt logOptions) error {
+func (a *commands) printAuditLog(ctx context.Context, sweep string, opt logOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	acts, err := cl.AuditLog(ctx, sweep, opt.limit)
+	entries, err := cl.AuditLog(ctx, sweep, opt.limit)
 	if err != nil {
 		return err
 	}
 	if a.JSON {
-		return app.PrintJSONLines(a.App, acts, apijson.FromAuditEntry)
+		return app.PrintJSONLines(a.App, entries, apijson.FromAuditEntry)
 	}
-	if len(acts) == 0 {
+	if len(entries) == 0 {
 		a.Note("the audit log is empty")
 		return nil
 	}
 	var rows [][]string
-	for _, x := range acts {
+	for _, x := range entries {
 		rows = append(rows, app.Cells(x.At.Local().Format(time.DateTime), cmp.Or(x.By, "-"), x.Verb, x.Of, x.Detail))
 	}
 	return a.PrintTable([]string{"TIME", "USER", "ACTION", "TARGET", "DETAILS"}, rows)
 }
 
-// lastAct describes the latest audit log entry of a sweep; empty if there is none.
-func lastAct(ctx context.Context, cl *home.Client, id sweeps.SweepID) string {
-	acts, err := cl.AuditLog(ctx, string(id), 1)
-	if err != nil || len(acts) == 0 || acts[0].Verb == "submit" { // status shows who submitted the sweep, and when
+// describeLastAction describes the latest audit log entry of a sweep; empty if there is none.
+func describeLastAction(ctx context.Context, cl *home.Client, id sweeps.SweepID) string {
+	entries, err := cl.AuditLog(ctx, string(id), 1)
+	if err != nil || len(entries) == 0 || entries[0].Verb == "submit" { // status shows who submitted the sweep, and when
 		return ""
 	}
-	x := acts[0]
+	x := entries[0]
 	text := fmt.Sprintf("%s by %s, %s", x.Verb, cmp.Or(x.By, "an unknown user"), x.At.Local().Format(time.DateTime))
 	if x.Detail != "" && x.Verb != "extend" { // one extend command may have an entry for each new trial
 		text += " (" + x.Detail + ")"

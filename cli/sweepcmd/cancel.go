@@ -40,14 +40,14 @@ func (a *commands) cancel(ctx context.Context, sweep string) error {
 		return err
 	}
 	defer cl.Close()
-	st, err := cancelOn(ctx, cl, sweep)
+	st, err := cancelSweep(ctx, cl, sweep)
 	if err != nil {
 		return err
 	}
 	return a.printResult(apijson.FromSweep(st), "%s is %s: %s trials ended, %d being stopped", st.Name, st.State, console.EndedOfTotal(st), st.Counts.Running)
 }
 
-func cancelOn(ctx context.Context, cl *home.Client, sweep string) (*sweeps.SweepStatus, error) {
+func cancelSweep(ctx context.Context, cl *home.Client, sweep string) (*sweeps.SweepStatus, error) {
 	st, err := cl.Cancel(ctx, sweep)
 	for err == nil && cl.Offline && !st.State.Terminal() {
 		time.Sleep(10 * time.Millisecond) // until the running trials are given up
@@ -56,9 +56,9 @@ func cancelOn(ctx context.Context, cl *home.Client, sweep string) (*sweeps.Sweep
 	return st, err
 }
 
-// interruptedAmong returns the sweeps that must be canceled before their files are deleted. A sweep that has not ended is an error if a
+// interruptedSweeps returns the sweeps that must be canceled before their files are deleted. A sweep that has not ended is an error if a
 // coordinator is running, or if only a pattern names it.
-func interruptedAmong(cl *home.Client, list []*sweeps.SweepStatus, names []string) (interrupted []string, err error) {
+func interruptedSweeps(cl *home.Client, list []*sweeps.SweepStatus, names []string) (interrupted []string, err error) {
 	for _, st := range list {
 		switch isNamed := slices.Contains(names, st.Name) || slices.Contains(names, string(st.ID)); {
 		case st.State.Terminal():
@@ -87,7 +87,7 @@ func (a *commands) cancelInterrupted(ctx context.Context, cl *home.Client, names
 		return fmt.Errorf("%w: a coordinator has started meanwhile, so nothing was deleted", sweeps.ErrConflict)
 	}
 	for _, name := range names {
-		if _, err := cancelOn(ctx, cl, name); err != nil {
+		if _, err := cancelSweep(ctx, cl, name); err != nil {
 			return err
 		}
 		a.Note("%s was interrupted, and is now cancelled", name)

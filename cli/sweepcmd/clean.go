@@ -65,7 +65,7 @@ func (a *commands) clean(ctx context.Context, names []string, what sweeps.Clean)
 	if err != nil {
 		return err
 	}
-	interrupted, err := interruptedAmong(cl, list, names)
+	interrupted, err := interruptedSweeps(cl, list, names)
 	if err != nil {
 		return err
 	}
@@ -108,10 +108,10 @@ func (a *commands) cleanSweep(ctx context.Context, cl *home.Client, st *sweeps.S
 	if err != nil {
 		return err
 	}
-	verb := "would delete"
+	action := "would delete"
 	if !what.DryRun {
-		verb = "deleted"
-		if err := a.freeLocally(st.ID, what); err != nil {
+		action = "deleted"
+		if err := a.deleteLocalWorkerFiles(st.ID, what); err != nil {
 			return fmt.Errorf("delete the workers' copies of the files of %s in %s: %w", st.Name, a.Config.Home, err)
 		}
 	}
@@ -121,7 +121,7 @@ func (a *commands) cleanSweep(ctx context.Context, cl *home.Client, st *sweeps.S
 	if a.JSON {
 		return a.PrintJSON(jsonCleaned{st.ID, st.Name, size.Checkpoints + size.Unsent, size.Artifacts, what.DryRun})
 	}
-	fmt.Fprintf(a.Stdout, "%s: %s %s\n", st.Name, verb, describeCleaned(what, size))
+	fmt.Fprintf(a.Stdout, "%s: %s %s\n", st.Name, action, describeCleaned(what, size))
 	return nil
 }
 
@@ -136,9 +136,9 @@ func describeCleaned(what sweeps.Clean, size sweeps.Cleaned) string {
 	return strings.Join(parts, " and ")
 }
 
-// freeLocally deletes the files of a sweep that the workers of this home directory have kept. They would do so themselves, but after
+// deleteLocalWorkerFiles deletes the files of a sweep that the workers of this home directory have kept. They would do so themselves, but after
 // `swath run` none is running.
-func (a *commands) freeLocally(id sweeps.SweepID, what sweeps.Clean) (err error) {
+func (a *commands) deleteLocalWorkerFiles(id sweeps.SweepID, what sweeps.Clean) (err error) {
 	if what.Checkpoints {
 		err = upload.RemoveCheckpoints(a.Config.Home, id)
 	}

@@ -41,7 +41,7 @@ TRIAL is SWEEP/INDEX, SWEEP/best or a trial ID. All trials must belong to the sa
 
 // discard discards the results of the trials in args, or restores them.
 func (a *commands) discard(ctx context.Context, args []string, opt discardOptions) error {
-	sweep, indices, err := a.individualTrials(ctx, "discard", args)
+	sweep, indices, err := a.parseTrialArgsWithIDs(ctx, "discard", args)
 	if err != nil {
 		return err
 	}

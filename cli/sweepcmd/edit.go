@@ -67,11 +67,11 @@ The version column of swath results, and swath explain, show which version of th
 				return a.editRoles(cmd.Context(), args[0], opt.roles)
 			}
 			if opt.name != "" {
-				return a.relabel(cmd.Context(), args[0], sweeps.Edit{Name: opt.name})
+				return a.changeNameOrOwner(cmd.Context(), args[0], sweeps.Edit{Name: opt.name})
 			}
 			if opt.by != "" {
 				return a.query.ForEachSweep(cmd.Context(), args, func(sweeps.SweepState) bool { return true }, func(sweep string) error {
-					return a.relabel(cmd.Context(), sweep, sweeps.Edit{By: opt.by})
+					return a.changeNameOrOwner(cmd.Context(), sweep, sweeps.Edit{By: opt.by})
 				})
 			}
 			return a.edit(cmd.Context(), args[0], args[1], opt)
@@ -87,8 +87,8 @@ The version column of swath results, and swath explain, show which version of th
 	return cmd
 }
 
-// relabel gives a sweep another name or another owner.
-func (a *commands) relabel(ctx context.Context, sweep string, e sweeps.Edit) error {
+// changeNameOrOwner gives a sweep another name or another owner.
+func (a *commands) changeNameOrOwner(ctx context.Context, sweep string, e sweeps.Edit) error {
 	cl, err := a.Config.Connect(ctx, home.ToTidy)
 	if err != nil {
 		return err

@@ -71,7 +71,7 @@ func (a *commands) explain(ctx context.Context, trial string) error {
 		if !a.JSON && !strings.HasSuffix(trial, fmt.Sprintf("/%d", t.Index)) {
 			a.Say("%s is trial %d", tabular.Clean(trial), t.Index)
 		}
-		if standing := a.standing(ctx, cl, t); standing != "" {
+		if standing := a.describeTrialRank(ctx, cl, t); standing != "" {
 			e.Lines = append(e.Lines, standing)
 		}
 		if a.JSON {
@@ -94,8 +94,8 @@ func (a *commands) explain(ctx context.Context, trial string) error {
 	return nil
 }
 
-// standing compares the configuration of a finished trial with the others. It ignores errors, because the comparison is optional.
-func (a *commands) standing(ctx context.Context, cl *home.Client, t *sweeps.Trial) string {
+// describeTrialRank compares the configuration of a finished trial with the others. It ignores errors, because the comparison is optional.
+func (a *commands) describeTrialRank(ctx context.Context, cl *home.Client, t *sweeps.Trial) string {
 	if t.State != sweeps.TrialFinished {
 		return ""
 	}

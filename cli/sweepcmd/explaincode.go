@@ -80,12 +80,12 @@ func (a *commands) restoreCode(ctx context.Context, trial string, opt codeOption
 	if err != nil {
 		return fmt.Errorf("write the code to %s: %w", opt.dir, err)
 	}
-	if err := writeSettings(root, text.Dir, task, st, t); err != nil {
+	if err := writeConfigFiles(root, text.Dir, task, st, t); err != nil {
 		a.Warn("the trial's parameters are not in the restored config: %s\nhint: `swath artifacts get %s --out DIR` fetches the edited copy", err, command.Quoted(trial))
 	}
-	out.Command = explain.CommandIn(filepath.ToSlash(filepath.Join(root, trialDir)), st.Sweep, t, relocated(run, root, out, text))
+	out.Command = explain.CommandIn(filepath.ToSlash(filepath.Join(root, trialDir)), st.Sweep, t, withRestoredPaths(run, root, out, text))
 	a.Note("wrote %s of trial %s/%d to %s", plural.Count(len(out.Files), "file"), st.Name, ref.Index, opt.dir)
-	a.noteOmissions(out, text, run, st.WorkDir)
+	a.reportUnrestoredFiles(out, text, run, st.WorkDir)
 	if a.JSON {
 		return a.PrintJSON(out)
 	}
@@ -94,7 +94,7 @@ func (a *commands) restoreCode(ctx context.Context, trial string, opt codeOption
 	return err
 }
 
-func (a *commands) noteOmissions(out restoredCode, text sweeps.SourceText, run *sweeps.Provenance, project string) {
+func (a *commands) reportUnrestoredFiles(out restoredCode, text sweeps.SourceText, run *sweeps.Provenance, project string) {
 	if len(out.Missing) > 0 {
 		a.Note("not stored: %s", plural.List(out.Missing))
 	}
@@ -167,8 +167,8 @@ func writeBelow(dir, name string, content []byte, mode fs.FileMode) error {
 	return errors.Join(root.MkdirAll(path.Dir(name), 0o755), root.WriteFile(name, content, mode), root.Close())
 }
 
-// writeSettings puts the trial's parameters into the restored config files, as its worker did.
-func writeSettings(root, work string, task *sweeps.Task, st *sweeps.SweepStatus, t *sweeps.Trial) error {
+// writeConfigFiles puts the trial's parameters into the restored config files, as its worker did.
+func writeConfigFiles(root, work string, task *sweeps.Task, st *sweeps.SweepStatus, t *sweeps.Trial) error {
 	dir, names := filepath.Join(root, work), command.NamesOf(t.ID, t.Index, st.Name)
 	names["artifacts"], names["checkpoints"] = filepath.Join(root, trialDir, "artifacts"), filepath.Join(root, trialDir, "checkpoint")
 	values := code.Values(dir, task)
@@ -184,8 +184,8 @@ func writeSettings(root, work string, task *sweeps.Task, st *sweeps.SweepStatus,
 	return err
 }
 
-// relocated returns a run that uses the restored files. They come first on PYTHONPATH, because an editable installation has today's code.
-func relocated(run *sweeps.Provenance, root string, out restoredCode, text sweeps.SourceText) *sweeps.Provenance {
+// withRestoredPaths returns a run that uses the restored files. They come first on PYTHONPATH, because an editable installation has today's code.
+func withRestoredPaths(run *sweeps.Provenance, root string, out restoredCode, text sweeps.SourceText) *sweeps.Provenance {
 	moved := *run
 	moved.Dir, moved.Command = out.Path, slices.Clone(run.Command)
 	var packages []string

@@ -89,7 +89,7 @@ resources, disk and dashboard apply only then.`,
 			case opt.resume && (opt.settle || opt.seeds > 0):
 				return errors.New("--resume needs NAME=VALUE, because added seeds train from the beginning")
 			case opt.settle:
-				return a.settle(cmd.Context(), args, opt)
+				return a.addSeedsUntilSettled(cmd.Context(), args, opt)
 			}
 			return a.extendTrials(cmd.Context(), args, opt)
 		},
@@ -109,8 +109,8 @@ resources, disk and dashboard apply only then.`,
 	return cmd
 }
 
-// extended is the line that `swath extend --json` prints when the coordinator has accepted the request.
-type extended struct {
+// extendEvent is the line that `swath extend --json` prints when the coordinator has accepted the request.
+type extendEvent struct {
 	Event string            `json:"event"`
 	Sweep string            `json:"sweep"`
 	ID    sweeps.SweepID    `json:"id"`
@@ -120,33 +120,33 @@ type extended struct {
 
 // extendSweep runs a request that adds trials to a sweep. The request writes its messages to told.
 func (a *commands) extendSweep(ctx context.Context, sweep string,
-	request func(ctx context.Context, cl *home.Client, told io.Writer, before *sweeps.SweepStatus) (*sweeps.SweepStatus, error),
+	request func(ctx context.Context, cl *home.Client, out io.Writer, before *sweeps.SweepStatus) (*sweeps.SweepStatus, error),
 ) error {
-	told := a.Stdout
+	out := a.Stdout
 	if a.JSON {
-		told = a.Stderr
+		out = a.Stderr
 	}
 	return a.local.OnSweep(ctx, sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
 		before, err := cl.Sweep(ctx, sweep)
 		if err != nil {
 			return nil, err
 		}
-		st, err := request(ctx, cl, told, before)
+		st, err := request(ctx, cl, out, before)
 		if err != nil || !a.JSON {
 			return st, err
 		}
-		return st, a.PrintJSON(extended{"extend", st.Name, st.ID, st.State, st.Dispatched - before.Dispatched})
+		return st, a.PrintJSON(extendEvent{"extend", st.Name, st.ID, st.State, st.Dispatched - before.Dispatched})
 	})
 }
 
-// settle makes a sweep add seeds until its best configuration is settled.
-func (a *commands) settle(ctx context.Context, args []string, opt extendOptions) error {
+// addSeedsUntilSettled makes a sweep add seeds until its best configuration is settled.
+func (a *commands) addSeedsUntilSettled(ctx context.Context, args []string, opt extendOptions) error {
 	sweep, _, namesTrial := strings.Cut(args[0], "/")
 	if len(args) > 1 || namesTrial || opt.best != 0 || opt.seeds != 0 || opt.where != "" {
 		return fmt.Errorf("--settle chooses the trials itself, so it takes only a sweep\nhint: run `swath extend %s --settle`", sweep)
 	}
-	return a.extendSweep(ctx, sweep, func(ctx context.Context, cl *home.Client, told io.Writer, before *sweeps.SweepStatus) (*sweeps.SweepStatus, error) {
-		if _, err := a.chooseSeed(ctx, cl, before, opt.seedName); err != nil {
+	return a.extendSweep(ctx, sweep, func(ctx context.Context, cl *home.Client, out io.Writer, before *sweeps.SweepStatus) (*sweeps.SweepStatus, error) {
+		if _, err := a.chooseSeedDestination(ctx, cl, before, opt.seedName); err != nil {
 			return nil, err
 		}
 		st, err := cl.Settle(ctx, string(before.ID), opt.within, opt.maxSeeds)
@@ -160,20 +160,20 @@ func (a *commands) settle(ctx context.Context, args []string, opt extendOptions)
 		case f.Spec.Settle == nil: // a released coordinator ignores the request
 			return nil, errors.New("the coordinator does not support --settle\nhint: upgrade it")
 		case st.State.Terminal():
-			console.Say(told, "%s gets no more seeds; `swath results %[1]s` has its summary", st.Name)
+			console.Say(out, "%s gets no more seeds; `swath results %[1]s` has its summary", st.Name)
 		case st.State == sweeps.SweepPaused:
-			console.Say(told, "%s is paused, and settles after `swath resume %[1]s`", st.Name)
+			console.Say(out, "%s is paused, and settles after `swath resume %[1]s`", st.Name)
 		default:
-			most := analysis.MaxSettleTrials(f.Spec, f.Count.Trials)
+			maxTrials := analysis.MaxSettleTrials(f.Spec, f.Count.Trials)
 			if before.State.Terminal() {
 				_, found, err := a.query.Ask(ctx, cl, string(st.ID), results.Question{}, "", "")
 				if err != nil {
 					return nil, err
 				}
-				most = analysis.Rank(f.Spec, found.Rows).MaxSettleTrials()
+				maxTrials = analysis.Rank(f.Spec, found.Rows).MaxSettleTrials()
 			}
-			console.Say(told, "%s adds seeds until its best configuration is settled, at most %d for each configuration and %s in all; --max-seeds lowers that",
-				st.Name, f.Spec.Settle.MaxSeeds, console.TrialCount(most))
+			console.Say(out, "%s adds seeds until its best configuration is settled, at most %d for each configuration and %s in all; --max-seeds lowers that",
+				st.Name, f.Spec.Settle.MaxSeeds, console.TrialCount(maxTrials))
 		}
 		return st, nil
 	})
@@ -200,22 +200,22 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 	if namesTrials == selectsBest || (opt.best == 0 && opt.where != "") {
 		return errors.New("extend: select trials with --best N, or name them as SWEEP/INDEX")
 	}
-	return a.extendSweep(ctx, sweep, func(ctx context.Context, cl *home.Client, told io.Writer, before *sweeps.SweepStatus) (*sweeps.SweepStatus, error) {
+	return a.extendSweep(ctx, sweep, func(ctx context.Context, cl *home.Client, out io.Writer, before *sweeps.SweepStatus) (*sweeps.SweepStatus, error) {
 		f, err := sweepfile.ParseRecorded(before)
 		if err != nil {
 			return nil, err
 		}
 		if opt.best > 0 {
-			if indices, err = a.bestOf(ctx, cl, f.Spec, sweep, opt.where, opt.best); err != nil {
+			if indices, err = a.bestTrialIndices(ctx, cl, f.Spec, sweep, opt.where, opt.best); err != nil {
 				return nil, err
 			}
 		}
 		if opt.seeds > 0 {
-			defaultSeed, err := a.chooseSeed(ctx, cl, before, opt.seedName)
+			defaultSeed, err := a.chooseSeedDestination(ctx, cl, before, opt.seedName)
 			if err != nil {
 				return nil, err
 			}
-			return addSeeds(ctx, cl, told, before.ID, indices, opt.seeds, defaultSeed)
+			return addSeeds(ctx, cl, out, before.ID, indices, opt.seeds, defaultSeed)
 		}
 		var options []string
 		for i := range changes {
@@ -229,18 +229,18 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 		if err != nil {
 			return nil, err
 		}
-		printAdded(told, st, effects)
+		printAddedTrials(out, st, effects)
 		return st, nil
 	})
 }
 
-// printAdded lists the first few new trials, and those that differ from them in more than numbers, such as by having no checkpoint.
-func printAdded(w io.Writer, st *sweeps.SweepStatus, effects []string) {
-	const most = 5
+// printAddedTrials lists the first few new trials, and those that differ from them in more than numbers, such as by having no checkpoint.
+func printAddedTrials(w io.Writer, st *sweeps.SweepStatus, effects []string) {
+	const maxListed = 5
 	omitted, seen := 0, map[string]bool{}
 	for i, effect := range effects {
 		kind := results.ErrorKind(effect)
-		if i >= most && seen[kind] {
+		if i >= maxListed && seen[kind] {
 			omitted++
 		} else {
 			console.Say(w, "new trial %s/%d: %s", st.Name, st.Next-int64(len(effects)-i), effect)
@@ -253,23 +253,23 @@ func printAdded(w io.Writer, st *sweeps.SweepStatus, effects []string) {
 }
 
 // addSeeds repeats the configurations of some trials until each has so many seeds.
-func addSeeds(ctx context.Context, cl *home.Client, told io.Writer, id sweeps.SweepID, indices []int64, total int, defaultSeed string) (*sweeps.SweepStatus, error) {
+func addSeeds(ctx context.Context, cl *home.Client, out io.Writer, id sweeps.SweepID, indices []int64, total int, defaultSeed string) (*sweeps.SweepStatus, error) {
 	st, effects, err := cl.AddSeeds(ctx, string(id), indices, total, defaultSeed)
 	if err != nil {
 		return nil, err
 	}
 	if len(effects) == 1 {
-		printAdded(told, st, effects)
+		printAddedTrials(out, st, effects)
 	} else {
-		console.Say(told, "new trials %s/%d to %d: they repeat the selected configurations until each has %d seeds",
+		console.Say(out, "new trials %s/%d to %d: they repeat the selected configurations until each has %d seeds",
 			st.Name, st.Next-int64(len(effects)), st.Next-1, total)
 	}
 	return st, nil
 }
 
-// bestOf returns the trials of the best configurations among the trials that match where. Each value of a separate parameter has
+// bestTrialIndices returns the trials of the best configurations among the trials that match where. Each value of a separate parameter has
 // its own best configurations.
-func (a *commands) bestOf(ctx context.Context, cl *home.Client, file *spec.Spec, sweep, where string, most int) (indices []int64, err error) {
+func (a *commands) bestTrialIndices(ctx context.Context, cl *home.Client, file *spec.Spec, sweep, where string, count int) (indices []int64, err error) {
 	_, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: where}, "", "")
 	if err != nil {
 		return nil, err
@@ -278,7 +278,7 @@ func (a *commands) bestOf(ctx context.Context, cl *home.Client, file *spec.Spec,
 	if len(goals) == 0 {
 		return nil, fmt.Errorf("--best needs an objective, and sweep %q has none\nhint: name the trials, as in %[1]s/0", sweep)
 	}
-	indices = analysis.Rank(file, found.Rows).Top(most)
+	indices = analysis.Rank(file, found.Rows).Top(count)
 	if len(indices) == 0 {
 		return nil, fmt.Errorf("no trial of sweep %q has finished with a value of %q in a feasible configuration", sweep, goals[0].Name)
 	}

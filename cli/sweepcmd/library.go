@@ -21,7 +21,7 @@ directory, write @ before its name.`,
   swath library show vit-heads > mine.yaml
   swath run @quickstart`,
 		Args: app.ExactArgs(0, "no arguments, or the subcommand show"),
-		RunE: func(*cobra.Command, []string) error { return a.library() },
+		RunE: func(*cobra.Command, []string) error { return a.listLibrary() },
 	}
 	a.AddJSONFlag(cmd.Flags(), "print each sweep as a line of JSON")
 	cmd.AddCommand(&cobra.Command{
@@ -50,7 +50,7 @@ type librarySweep struct {
 	Question string `json:"question"`
 }
 
-func (a *commands) library() error {
+func (a *commands) listLibrary() error {
 	var rows [][]string
 	var list []librarySweep
 	for _, s := range library.All() {

@@ -36,7 +36,7 @@ TRIAL is SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.`,
 		Example: `  swath logs quickstart/3
   swath logs 4f1c9b --follow`,
 		Args: app.ExactArgs(1, "one trial (SWEEP/INDEX, SWEEP/best or a trial ID)"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.logs(cmd.Context(), args[0], opt) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.printTrialOutput(cmd.Context(), args[0], opt) },
 	}
 	cmd.Flags().IntVar(&opt.attempt, "attempt", 0, "attempt number (default the latest)")
 	cmd.Flags().IntVar(&opt.machine, "machine", 0, "node of a multi-node trial, counted from 1 (default the first)")
@@ -45,16 +45,16 @@ TRIAL is SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.`,
 	return cmd
 }
 
-func (a *commands) logs(ctx context.Context, trial string, opt logsOptions) error {
+func (a *commands) printTrialOutput(ctx context.Context, trial string, opt logsOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	p := printer{to: map[string]io.Writer{wire.Stdout: a.Stdout, wire.Stderr: a.Stderr}, printed: map[string]int64{}}
+	p := logPrinter{writers: map[string]io.Writer{wire.Stdout: a.Stdout, wire.Stderr: a.Stderr}, printedBytes: map[string]int64{}}
 	if !opt.raw {
-		for stream, w := range p.to {
-			_, p.to[stream] = console.SanitizingWriter(w)
+		for stream, w := range p.writers {
+			_, p.writers[stream] = console.SanitizingWriter(w)
 		}
 	}
 	err = cl.Log(ctx, trial, opt.attempt, opt.machine, opt.follow, p.print)
@@ -63,44 +63,44 @@ func (a *commands) logs(ctx context.Context, trial string, opt logsOptions) erro
 		if !named {
 			break // an id does not say for which sweep to wait
 		}
-		again, lost := a.progress.Reconnect(ctx, cl, sweep, err)
+		reconnected, lost := a.progress.Reconnect(ctx, cl, sweep, err)
 		if lost != nil {
 			err = lost
 			break
 		}
-		defer again.Close() // one more client for each restart of the coordinator
-		cl = again
-		err = cl.Log(ctx, trial, p.attempt, opt.machine, true, p.again())
+		defer reconnected.Close() // one more client for each restart of the coordinator
+		cl = reconnected
+		err = cl.Log(ctx, trial, p.attempt, opt.machine, true, p.resumePrinting())
 	}
 	switch {
 	case err != nil:
 		return err
 	case p.err != nil:
 		return fmt.Errorf("print the output: %w", p.err)
-	case len(p.printed) == 0:
+	case len(p.printedBytes) == 0:
 		a.Note("trial %s printed nothing", trial)
 	}
 	return nil
 }
 
-// printer prints a trial's output, each stream to its own writer.
-type printer struct {
-	to      map[string]io.Writer
-	printed map[string]int64 // bytes of each stream
-	attempt int              // whose output it is
-	err     error
+// logPrinter prints a trial's output, each stream to its own writer.
+type logPrinter struct {
+	writers      map[string]io.Writer
+	printedBytes map[string]int64 // bytes of each stream
+	attempt      int              // whose output it is
+	err          error
 }
 
-func (p *printer) print(piece wire.LogPiece) bool {
+func (p *logPrinter) print(piece wire.LogPiece) bool {
 	p.attempt = piece.Attempt
-	p.printed[piece.Stream] += int64(len(piece.Data))
-	_, p.err = p.to[piece.Stream].Write(piece.Data)
+	p.printedBytes[piece.Stream] += int64(len(piece.Data))
+	_, p.err = p.writers[piece.Stream].Write(piece.Data)
 	return p.err == nil
 }
 
-// again prints output that is read from its beginning again, but skips the part that was already printed.
-func (p *printer) again() func(wire.LogPiece) bool {
-	skip := maps.Clone(p.printed)
+// resumePrinting prints output that is read from its beginning again, but skips the part that was already printed.
+func (p *logPrinter) resumePrinting() func(wire.LogPiece) bool {
+	skip := maps.Clone(p.printedBytes)
 	return func(piece wire.LogPiece) bool {
 		n := min(skip[piece.Stream], int64(len(piece.Data)))
 		skip[piece.Stream] -= n

@@ -41,7 +41,7 @@ config keys, data and parameters that differ from the previous sweep of that dir
   swath ls --project .`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			opt.filter.names = args
-			return a.ls(cmd.Context(), opt)
+			return a.listSweeps(cmd.Context(), opt)
 		},
 	}
 	cmd.Flags().StringSliceVar(&opt.filter.states, "state", nil, "list only sweeps in these states, such as running,paused")
@@ -57,7 +57,7 @@ type sweepFilter struct {
 	by, project   string
 }
 
-func (f sweepFilter) selects(st *sweeps.SweepStatus) bool {
+func (f sweepFilter) matches(st *sweeps.SweepStatus) bool {
 	named := func(name string) bool {
 		match, _ := path.Match(name, st.Name) // a name that is no valid pattern may still be equal
 		return match || name == st.Name || name == string(st.ID)
@@ -87,7 +87,7 @@ func projectName(dir string, list []*sweeps.SweepStatus) string {
 	return cmp.Or(dir, "-")
 }
 
-func (a *commands) ls(ctx context.Context, opt lsOptions) error {
+func (a *commands) listSweeps(ctx context.Context, opt lsOptions) error {
 	for _, state := range opt.filter.states {
 		if _, err := sweeps.ParseSweepState(state); err != nil {
 			return err
@@ -107,7 +107,7 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 		return err
 	}
 	all := slices.Clone(list)
-	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return !opt.filter.selects(st) })
+	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return !opt.filter.matches(st) })
 	if a.JSON {
 		return app.PrintJSONLines(a.App, list, apijson.FromSweep)
 	}
@@ -120,7 +120,7 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 		return nil
 	}
 	for _, st := range list {
-		tellInterrupted(cl, st)
+		markIfInterrupted(cl, st)
 	}
 	heads, rows := sweepTable(list, cl.User())
 	heads = append(slices.Insert(heads, bestColumn, "BEST"), "PROJECT", "VARIED", "AGE", "CHANGED")
@@ -132,12 +132,12 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 			best := "-"
 			varied := "-"
 			changed := ""
-			if i < mostValued {
+			if i < maxDetailedSweeps {
 				best = a.bestValue(ctx, cl, history[st.ID])
-				varied = history[st.ID].varied(width)
-				changed = history[st.ID].changed(width)
+				varied = history[st.ID].describeVariedParams(width)
+				changed = history[st.ID].describeChanges(width)
 			}
-			rows[i] = append(slices.Insert(rows[i], bestColumn, best), projectName(st.WorkDir, all), varied, age(console.Now().Sub(st.Created)), changed)
+			rows[i] = append(slices.Insert(rows[i], bestColumn, best), projectName(st.WorkDir, all), varied, formatAge(console.Now().Sub(st.Created)), changed)
 		})
 	}
 	asked.Wait()
@@ -158,12 +158,12 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 }
 
 const (
-	bestColumn = 4
-	mostValued = 30 // sweeps have their best value, hyperparameters and changes in the list: each takes three requests
+	bestColumn        = 4
+	maxDetailedSweeps = 30 // sweeps have their best value, hyperparameters and changes in the list: each takes three requests
 )
 
-// age formats how long ago a sweep was created.
-func age(d time.Duration) string {
+// formatAge formats how long ago a sweep was created.
+func formatAge(d time.Duration) string {
 	switch hours := int(d.Hours()); {
 	case hours < 1:
 		return "<1h"
@@ -197,8 +197,8 @@ func (a *commands) bestValue(ctx context.Context, cl *home.Client, listed *liste
 	return file.Objective.Name + " " + results.Short(winner.Value(), 4)
 }
 
-// tellInterrupted marks a running sweep as interrupted if no process works on it.
-func tellInterrupted(cl *home.Client, st *sweeps.SweepStatus) {
+// markIfInterrupted marks a running sweep as interrupted if no process works on it.
+func markIfInterrupted(cl *home.Client, st *sweeps.SweepStatus) {
 	if cl.Offline && st.State == sweeps.SweepRunning {
 		st.State = "interrupted"
 	}

@@ -34,7 +34,7 @@ func TestProjects(t *testing.T) {
 	} {
 		var got []string
 		for _, st := range list {
-			if (sweepFilter{project: project}).selects(st) {
+			if (sweepFilter{project: project}).matches(st) {
 				got = append(got, filepath.ToSlash(projectName(st.WorkDir, list)))
 			}
 		}

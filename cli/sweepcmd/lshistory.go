@@ -44,8 +44,8 @@ func readHistory(ctx context.Context, cl *home.Client, all []*sweeps.SweepStatus
 	return history
 }
 
-// submitted returns the sweep's record and file; neither if they cannot be read.
-func (s *listedSweep) submitted() spec.Submitted {
+// submission returns the sweep's record and file; neither if they cannot be read.
+func (s *listedSweep) submission() spec.Submitted {
 	st, file := s.file()
 	if file == nil {
 		return spec.Submitted{}
@@ -53,8 +53,8 @@ func (s *listedSweep) submitted() spec.Submitted {
 	return spec.Submitted{Sweep: st.Sweep, Spec: file}
 }
 
-// varied returns the first few hyperparameters, or their number if the terminal is too narrow for the names.
-func (s *listedSweep) varied(width int) string {
+// describeVariedParams returns the first few hyperparameters, or their number if the terminal is too narrow for the names.
+func (s *listedSweep) describeVariedParams(width int) string {
 	_, file := s.file()
 	if file == nil || len(file.Varied()) == 0 {
 		return "-"
@@ -65,12 +65,12 @@ func (s *listedSweep) varied(width int) string {
 	return plural.Count(len(file.Varied()), "parameter")
 }
 
-// changed returns the first few differences from the previous sweep. A narrow terminal gets fewer, so that their names stay whole.
-func (s *listedSweep) changed(width int) string {
+// describeChanges returns the first few differences from the previous sweep. A narrow terminal gets fewer, so that their names stay whole.
+func (s *listedSweep) describeChanges(width int) string {
 	if s.previous == nil {
 		return ""
 	}
-	before, after := s.previous.submitted(), s.submitted()
+	before, after := s.previous.submission(), s.submission()
 	if before.Spec == nil || after.Spec == nil {
 		return ""
 	}

@@ -9,8 +9,8 @@ import (
 	"swath/sweeps"
 )
 
-// planMachines says how many of the present workers could run a trial together.
-func (a *commands) planMachines(ctx context.Context, f *sweepfile.File) error {
+// planMultiNode says how many of the present workers could run a trial together.
+func (a *commands) planMultiNode(ctx context.Context, f *sweepfile.File) error {
 	cl, err := a.Config.Connect(home.WithoutRetry(ctx), home.ToRead)
 	if errors.Is(err, sweeps.ErrUnavailable) {
 		a.Note("%s", f.MultiNodeNote(nil))
@@ -20,11 +20,11 @@ func (a *commands) planMachines(ctx context.Context, f *sweepfile.File) error {
 		return err
 	}
 	defer cl.Close()
-	return a.noteMachines(ctx, cl, f)
+	return a.reportMultiNodeCapacity(ctx, cl, f)
 }
 
-// noteMachines does the same for a coordinator. It says nothing of a sweep whose trials run on one machine.
-func (a *commands) noteMachines(ctx context.Context, cl *home.Client, f *sweepfile.File) error {
+// reportMultiNodeCapacity does the same for a coordinator. It says nothing of a sweep whose trials run on one machine.
+func (a *commands) reportMultiNodeCapacity(ctx context.Context, cl *home.Client, f *sweepfile.File) error {
 	if f.Spec.Resources.Machines <= 1 {
 		return nil
 	}

@@ -40,7 +40,7 @@ func (a *commands) pause(ctx context.Context, args []string, opt pauseOptions) e
 		return s == sweeps.SweepRunning || (opt.now && s == sweeps.SweepPaused)
 	}
 	return a.query.ForEachSweep(ctx, args, pausable, func(sweep string) error {
-		return a.control(ctx, sweep, func(cl *home.Client) (*sweeps.SweepStatus, error) {
+		return a.changeSweepState(ctx, sweep, func(cl *home.Client) (*sweeps.SweepStatus, error) {
 			return cl.Pause(ctx, sweep, opt.now)
 		})
 	})
@@ -80,10 +80,10 @@ func (a *commands) resume(ctx context.Context, cl *home.Client, sweep string) (*
 		return nil, err
 	}
 	if st.Closed { // by a cancel
-		again := sweeps.Rerun{Unbegun: true}
+		rerun := sweeps.Rerun{Unbegun: true}
 		err := cl.Trials(ctx, sweep, func(t *sweeps.Trial) bool {
 			if t.State == sweeps.TrialCancelled {
-				again.Indices = append(again.Indices, t.Index)
+				rerun.Indices = append(rerun.Indices, t.Index)
 			}
 			return true
 		})
@@ -91,10 +91,10 @@ func (a *commands) resume(ctx context.Context, cl *home.Client, sweep string) (*
 			return nil, err
 		}
 		before := st
-		if st, _, err = cl.Rerun(ctx, sweep, again); err != nil {
+		if st, _, err = cl.Rerun(ctx, sweep, rerun); err != nil {
 			return nil, err
 		}
-		if len(again.Indices) > 0 || !st.State.Terminal() {
+		if len(rerun.Indices) > 0 || !st.State.Terminal() {
 			a.local.NoteRestartedClock(before)
 		}
 	} else if st, err = cl.Resume(ctx, sweep); err != nil {
@@ -106,9 +106,9 @@ func (a *commands) resume(ctx context.Context, cl *home.Client, sweep string) (*
 	return st, a.printState(st)
 }
 
-// control changes a sweep and prints its new status. If no coordinator runs on the home, the change is made in the
+// changeSweepState changes a sweep and prints its new status. If no coordinator runs on the home, the change is made in the
 // home's files.
-func (a *commands) control(ctx context.Context, sweep string, change func(*home.Client) (*sweeps.SweepStatus, error)) error {
+func (a *commands) changeSweepState(ctx context.Context, sweep string, change func(*home.Client) (*sweeps.SweepStatus, error)) error {
 	cl, err := a.Config.Connect(ctx, home.ToEnd, sweep)
 	if err != nil {
 		return err

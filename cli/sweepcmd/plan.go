@@ -100,7 +100,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		a.printPlanNotes(ctx, f, opt)
 	}
 	if f.Spec.Resources.Machines > 1 && !opt.asJSON {
-		if err := a.planMachines(ctx, f); err != nil {
+		if err := a.planMultiNode(ctx, f); err != nil {
 			return err
 		}
 	}
@@ -122,8 +122,8 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt planOptions) {
 	if each := cmp.Or(opt.trialTime, f.Spec.TrainTime); each > 0 {
 		a.Note("%s", f.Budget(each, a.Config.Slots))
-	} else if so, sweep := a.progress.EarlierTrialTimes(ctx, f); so.MeanTrial() > 0 {
-		a.Note("%s, if the others are like the %s of %s", f.Budget(so.MeanTrial(), a.Config.Slots), console.TrialCount(so.Trials), sweep)
+	} else if times, sweep := a.progress.EarlierTrialTimes(ctx, f); times.MeanTrial() > 0 {
+		a.Note("%s, if the others are like the %s of %s", f.Budget(times.MeanTrial(), a.Config.Slots), console.TrialCount(times.Trials), sweep)
 	}
 	if m, err := a.host.ThisMachine(ctx); err == nil {
 		if idle := f.IdleGPUsNote(len(m.GPUs.Devices)); idle != "" {
@@ -184,12 +184,12 @@ func (a *commands) printPlan(ctx context.Context, f *sweepfile.File, opt planOpt
 		}
 	}
 	if !opt.asJSON && listed > 0 {
-		if err := a.planTable(out, f, trials, requests); err != nil {
+		if err := a.printPlanTable(out, f, trials, requests); err != nil {
 			return err
 		}
 	}
 	if !opt.asJSON {
-		a.noteMore(f, listed)
+		a.reportUnlistedTrials(f, listed)
 	}
 	return out.Flush()
 }
@@ -210,8 +210,8 @@ func largeGridAdvice(f *sweepfile.File) string {
 		"hint: set `method: bayes` and a `run_cap`, and keep the lists of values", console.Thousands(configurations))
 }
 
-// noteMore describes the trials that were not listed.
-func (a *commands) noteMore(f *sweepfile.File, listed int64) {
+// reportUnlistedTrials describes the trials that were not listed.
+func (a *commands) reportUnlistedTrials(f *sweepfile.File, listed int64) {
 	more := f.Count.Trials - listed
 	known := f.Plan.Known()
 	switch {
@@ -234,7 +234,7 @@ func (a *commands) noteMore(f *sweepfile.File, listed int64) {
 	}
 }
 
-func (a *commands) planTable(out *bufio.Writer, f *sweepfile.File, trials []*sweeps.Trial, requests map[int64]*sweepfile.PlannedRequest) error {
+func (a *commands) printPlanTable(out *bufio.Writer, f *sweepfile.File, trials []*sweeps.Trial, requests map[int64]*sweepfile.PlannedRequest) error {
 	batches, err := results.TrialsOf(trials).ByColumn()
 	if err != nil {
 		return err

@@ -78,7 +78,7 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 			words = strings.Split(m, ",") // names, as in --columns
 		}
 		for _, word := range words {
-			rule, err := metricRule(strings.TrimSpace(word))
+			rule, err := parseMetricRule(strings.TrimSpace(word))
 			if err != nil {
 				return err
 			}
@@ -135,8 +135,8 @@ func isSweepFile(word string) bool {
 // pattern.
 var ruleName = regexp.MustCompile(`^([^=()\[\]\\]+)=(.*)$`)
 
-// metricRule reads NAME, or NAME=PATTERN.
-func metricRule(word string) (sweeps.MetricRule, error) {
+// parseMetricRule reads NAME, or NAME=PATTERN.
+func parseMetricRule(word string) (sweeps.MetricRule, error) {
 	rule := sweeps.MetricRule{Name: word}
 	if m := ruleName.FindStringSubmatch(word); m != nil {
 		rule = sweeps.MetricRule{Name: strings.TrimSpace(m[1]), Pattern: m[2]}

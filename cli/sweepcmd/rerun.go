@@ -58,7 +58,7 @@ and the dashboard apply only in that case.`,
 
 // rerunTrials runs the selected trials again.
 func (a *commands) rerunTrials(ctx context.Context, args []string, opt rerunOptions) error {
-	sweep, indices, err := a.namedTrials(ctx, "rerun", args)
+	sweep, indices, err := a.parseTrialArgs(ctx, "rerun", args)
 	switch {
 	case err != nil:
 		return err
@@ -70,19 +70,19 @@ func (a *commands) rerunTrials(ctx context.Context, args []string, opt rerunOpti
 	})
 }
 
-// namedTrials parses the arguments of a command: one sweep, or several trials of one sweep as SWEEP/INDEX or SWEEP/best.
-func (a *commands) namedTrials(ctx context.Context, commandName string, args []string) (sweep string, indices []int64, err error) {
+// parseTrialArgs parses the arguments of a command: one sweep, or several trials of one sweep as SWEEP/INDEX or SWEEP/best.
+func (a *commands) parseTrialArgs(ctx context.Context, commandName string, args []string) (sweep string, indices []int64, err error) {
 	return a.resolveTrials(ctx, commandName, args, false)
 }
 
-// resolveTrials is namedTrials. With needsModel, another seed stands in for SWEEP/best if its model is gone.
+// resolveTrials is parseTrialArgs. With needsModel, another seed stands in for SWEEP/best if its model is gone.
 func (a *commands) resolveTrials(ctx context.Context, commandName string, args []string, needsModel bool) (sweep string, indices []int64, err error) {
 	for i, arg := range args {
 		name, index, named := strings.Cut(arg, "/")
 		if !named && len(args) == 1 {
 			return arg, nil, nil
 		}
-		if all := indexRange(index); all != nil && (i == 0 || name == sweep) {
+		if all := parseIndexRange(index); all != nil && (i == 0 || name == sweep) {
 			sweep, indices = name, append(indices, all...)
 			continue
 		}
@@ -94,7 +94,7 @@ func (a *commands) resolveTrials(ctx context.Context, commandName string, args [
 			return "", nil, fmt.Errorf("%s cannot select trials by %q\nhint: list trials of one sweep, as SWEEP/INDEX, SWEEP/FIRST-LAST or SWEEP/best", commandName, strings.Join(args, " "))
 		}
 		if isBest {
-			if n, err = a.indexOf(ctx, arg, needsModel); err != nil {
+			if n, err = a.trialIndex(ctx, arg, needsModel); err != nil {
 				return "", nil, err
 			}
 		}
@@ -103,13 +103,13 @@ func (a *commands) resolveTrials(ctx context.Context, commandName string, args [
 	return sweep, indices, nil
 }
 
-// indexRange returns the indices of a text such as 3-7; nil if it is no such range.
-func indexRange(text string) (indices []int64) {
-	const most = 10_000_000
+// parseIndexRange returns the indices of a text such as 3-7; nil if it is no such range.
+func parseIndexRange(text string) (indices []int64) {
+	const maxLength = 10_000_000
 	from, to, _ := strings.Cut(text, "-")
 	first, errFirst := strconv.ParseInt(from, 10, 64)
 	last, errLast := strconv.ParseInt(to, 10, 64)
-	if errFirst != nil || errLast != nil || last < first || last-first > most {
+	if errFirst != nil || errLast != nil || last < first || last-first > maxLength {
 		return nil
 	}
 	for i := range last - first + 1 {
@@ -118,15 +118,15 @@ func indexRange(text string) (indices []int64) {
 	return indices
 }
 
-// individualTrials is namedTrials for commands that take only trials, and can therefore also accept trial IDs.
-func (a *commands) individualTrials(ctx context.Context, commandName string, args []string) (sweep string, indices []int64, err error) {
+// parseTrialArgsWithIDs is parseTrialArgs for commands that take only trials, and can therefore also accept trial IDs.
+func (a *commands) parseTrialArgsWithIDs(ctx context.Context, commandName string, args []string) (sweep string, indices []int64, err error) {
 	names := make([]string, len(args))
 	for i, arg := range args {
 		if names[i], err = a.resolveTrialID(ctx, arg); err != nil {
 			return "", nil, err
 		}
 	}
-	return a.namedTrials(ctx, commandName, names)
+	return a.parseTrialArgs(ctx, commandName, names)
 }
 
 // resolveTrialID converts a trial ID, or a prefix of one, to SWEEP/INDEX. It returns other names of trials and sweeps unchanged.
@@ -149,8 +149,8 @@ func (a *commands) resolveTrialID(ctx context.Context, arg string) (string, erro
 	return fmt.Sprintf("%s/%d", st.Name, t.Index), nil
 }
 
-// indexOf asks the coordinator for the index of a trial.
-func (a *commands) indexOf(ctx context.Context, trial string, needsModel bool) (int64, error) {
+// trialIndex asks the coordinator for the index of a trial.
+func (a *commands) trialIndex(ctx context.Context, trial string, needsModel bool) (int64, error) {
 	cl, err := a.Config.Connect(ctx, home.ToRead, trial)
 	if err != nil {
 		return 0, err
@@ -174,10 +174,10 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 		return nil, err
 	}
 	if where != "" {
-		if which.Indices, err = a.matching(ctx, cl, sweep, where, mayRerun); err != nil {
+		if which.Indices, err = a.matchingTrialIndices(ctx, cl, sweep, where, mayRerun); err != nil {
 			return nil, err
 		}
-		which.Unbegun = before.Closed && unbegunMatch(before, where)
+		which.Unbegun = before.Closed && matchesUnstartedTrials(before, where)
 	}
 	if err := a.files.RenewCode(ctx, cl, before); err != nil {
 		return nil, err
@@ -204,16 +204,16 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 		rest = ", and the trials that never started will start"
 	}
 	err = a.printResult(sweepEvent{"rerun", apijson.FromSweep(st), n}, "%s of %s will run again%s", console.TrialCount(n), st.Name, rest)
-	a.printReplaced(st, keptBefore, replacedDirs(ctx, cl, before, which))
+	a.printReplacedFiles(st, keptBefore, replacedDirs(ctx, cl, before, which))
 	a.printResumePoints(before, resuming)
-	if before.Closed && !which.Unbegun && len(unbegun(before, 1)) > 0 {
+	if before.Closed && !which.Unbegun && len(unstartedTrials(before, 1)) > 0 {
 		a.Note("%s also has trials that never started\nhint: to start them, run `swath resume %s`", st.Name, st.Name)
 	}
 	return st, err
 }
 
-// matching returns the indices of the trials that match an expression, and for which may is true.
-func (a *commands) matching(ctx context.Context, cl *home.Client, sweep, where string, may func(results.Row) bool) ([]int64, error) {
+// matchingTrialIndices returns the indices of the trials that match an expression, and for which may is true.
+func (a *commands) matchingTrialIndices(ctx context.Context, cl *home.Client, sweep, where string, include func(results.Row) bool) ([]int64, error) {
 	_, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: where}, "", "")
 	if err != nil {
 		return nil, err
@@ -221,7 +221,7 @@ func (a *commands) matching(ctx context.Context, cl *home.Client, sweep, where s
 	a.query.PrintHints(found.Hints)
 	var indices []int64
 	for _, r := range found.Rows {
-		if may(r) {
+		if include(r) {
 			indices = append(indices, r.Index)
 		}
 	}
@@ -232,16 +232,16 @@ func mayRerun(r results.Row) bool {
 	return r.State == sweeps.TrialFailed || r.State == sweeps.TrialCancelled
 }
 
-// unbegun returns the first trials that had not begun when their sweep was cancelled, as cancelled trials.
-func unbegun(st *sweeps.SweepStatus, most int) (list []*sweeps.Trial) {
+// unstartedTrials returns the first trials that had not begun when their sweep was cancelled, as cancelled trials.
+func unstartedTrials(st *sweeps.SweepStatus, maxTrials int) (list []*sweeps.Trial) {
 	f, err := sweepfile.ParseRecorded(st)
 	if err != nil {
 		return nil
 	}
 	if limit := f.Plan.RunCap(); limit > 0 {
-		most = int(min(int64(most), limit-st.Dispatched))
+		maxTrials = int(min(int64(maxTrials), limit-st.Dispatched))
 	}
-	for i, looked := f.Plan.Skip(st.Next), 0; i < f.Plan.Size() && len(list) < most && looked < 100*most; i, looked = f.Plan.Skip(i+1), looked+1 {
+	for i, looked := f.Plan.Skip(st.Next), 0; i < f.Plan.Size() && len(list) < maxTrials && looked < 100*maxTrials; i, looked = f.Plan.Skip(i+1), looked+1 {
 		if p, err := f.Plan.At(i); err == nil {
 			list = append(list, &sweeps.Trial{
 				TrialKey: sweeps.TrialKey{Sweep: st.ID, Index: i}, ID: p.ID, Params: p.Params,
@@ -252,14 +252,14 @@ func unbegun(st *sweeps.SweepStatus, most int) (list []*sweeps.Trial) {
 	return list
 }
 
-// unbegunMatch reports whether an expression matches the trials that had not begun when their sweep was cancelled. It
+// matchesUnstartedTrials reports whether an expression matches the trials that had not begun when their sweep was cancelled. It
 // checks the first thousand.
-func unbegunMatch(st *sweeps.SweepStatus, where string) bool {
+func matchesUnstartedTrials(st *sweeps.SweepStatus, where string) bool {
 	f, err := sweepfile.ParseRecorded(st)
 	if err != nil {
 		return false
 	}
-	list := unbegun(st, 1000)
+	list := unstartedTrials(st, 1000)
 	found, err := results.Question{Where: where}.Ask(f.Spec, results.TrialsOf(list), console.Now())
 	return err == nil && len(list) > 0 && len(found.Rows) == len(list)
 }

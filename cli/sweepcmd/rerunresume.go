@@ -83,8 +83,8 @@ func replacedDirs(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, 
 	return dirs
 }
 
-// printReplaced says where a rerun has kept the files of the old results.
-func (a *commands) printReplaced(st *sweeps.SweepStatus, before, now map[int64]string) {
+// printReplacedFiles says where a rerun has kept the files of the old results.
+func (a *commands) printReplacedFiles(st *sweeps.SweepStatus, before, now map[int64]string) {
 	maps.DeleteFunc(now, func(index int64, dir string) bool { return before[index] == dir })
 	if len(now) == 0 {
 		return

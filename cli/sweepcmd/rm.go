@@ -56,7 +56,7 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 	if err != nil {
 		return err
 	}
-	interrupted, err := interruptedAmong(cl, list, names)
+	interrupted, err := interruptedSweeps(cl, list, names)
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 		if err != nil {
 			return err
 		}
-		if err := a.freeLocally(id, sweeps.Clean{Checkpoints: true, Artifacts: true}); err != nil {
+		if err := a.deleteLocalWorkerFiles(id, sweeps.Clean{Checkpoints: true, Artifacts: true}); err != nil {
 			return fmt.Errorf("%s is removed, but not the workers' copies of its files in %s: %w", st.Name, a.Config.Home, err)
 		}
 		if a.JSON {
@@ -88,22 +88,22 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 		}
 		fmt.Fprintf(a.Stdout, "%s is removed, with %s\n", st.Name, console.TrialCount(st.Dispatched))
 	}
-	if err := a.removeFunctions(ctx, cl, list); err != nil {
+	if err := a.removeSavedFunctions(ctx, cl, list); err != nil {
 		return fmt.Errorf("the sweeps are removed, but not the functions that Python saved for them: %w", err)
 	}
 	return nil
 }
 
-// removeFunctions removes what the Python module saved in the home to call the functions of removed sweeps. A function stays while
+// removeSavedFunctions removes what the Python module saved in the home to call the functions of removed sweeps. A function stays while
 // another sweep calls it, and an array while another function has it.
-func (a *commands) removeFunctions(ctx context.Context, cl *home.Client, removed []*sweeps.SweepStatus) error {
+func (a *commands) removeSavedFunctions(ctx context.Context, cl *home.Client, removed []*sweeps.SweepStatus) error {
 	all := filepath.Join(a.Config.Home, "functions")
-	folders, err := filepath.Glob(filepath.Join(all, "*", "trial.py"))
+	programs, err := filepath.Glob(filepath.Join(all, "*", "trial.py"))
 	if err != nil || a.Config.Coordinator != "" || cl.OverSSH() { // whose sweeps are not all that use this home's functions
 		return err
 	}
-	unused := slices.DeleteFunc(folders, func(program string) bool {
-		return !slices.ContainsFunc(removed, func(st *sweeps.SweepStatus) bool { return calls(st, program) })
+	unused := slices.DeleteFunc(programs, func(program string) bool {
+		return !slices.ContainsFunc(removed, func(st *sweeps.SweepStatus) bool { return callsSavedFunction(st, program) })
 	})
 	if len(unused) == 0 {
 		return nil
@@ -113,18 +113,18 @@ func (a *commands) removeFunctions(ctx context.Context, cl *home.Client, removed
 		if st, err = cl.Sweep(ctx, string(st.ID)); err != nil { // the list has no files
 			return err
 		}
-		unused = slices.DeleteFunc(unused, func(program string) bool { return calls(st, program) })
+		unused = slices.DeleteFunc(unused, func(program string) bool { return callsSavedFunction(st, program) })
 	}
 	if err != nil {
 		return err
 	}
 	var arrays []os.FileInfo
 	for _, program := range unused {
-		arrays = append(arrays, infos(filepath.Join(filepath.Dir(program), "array-*"))...)
+		arrays = append(arrays, statGlob(filepath.Join(filepath.Dir(program), "array-*"))...)
 		err = errors.Join(err, fileio.RemoveTree(filepath.Dir(program)))
 	}
-	shared := infos(filepath.Join(all, "*", "array-*"))
-	for _, kept := range infos(filepath.Join(all, "arrays", "*")) {
+	shared := statGlob(filepath.Join(all, "*", "array-*"))
+	for _, kept := range statGlob(filepath.Join(all, "arrays", "*")) {
 		same := func(other os.FileInfo) bool { return os.SameFile(kept, other) }
 		if slices.ContainsFunc(arrays, same) && !slices.ContainsFunc(shared, same) {
 			err = errors.Join(err, os.Remove(filepath.Join(all, "arrays", kept.Name())))
@@ -133,15 +133,15 @@ func (a *commands) removeFunctions(ctx context.Context, cl *home.Client, removed
 	return err
 }
 
-// calls reports whether a sweep, or an earlier version of it, calls a saved function, whose directory has a unique name.
-func calls(st *sweeps.SweepStatus, program string) bool {
+// callsSavedFunction reports whether a sweep, or an earlier version of it, calls a saved function, whose directory has a unique name.
+func callsSavedFunction(st *sweeps.SweepStatus, program string) bool {
 	name := filepath.Base(filepath.Dir(program))
 	return strings.Contains(st.WorkDir, name) || bytes.Contains(st.Source, []byte(name)) ||
 		slices.ContainsFunc(st.Versions, func(v sweeps.Version) bool { return bytes.Contains(v.Source, []byte(name)) })
 }
 
-// infos describes the files that match a pattern.
-func infos(pattern string) (list []os.FileInfo) {
+// statGlob describes the files that match a pattern.
+func statGlob(pattern string) (list []os.FileInfo) {
 	paths, _ := filepath.Glob(pattern) // the pattern is valid
 	for _, path := range paths {
 		if info, err := os.Stat(path); err == nil { // else it has gone meanwhile

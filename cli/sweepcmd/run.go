@@ -161,7 +161,7 @@ func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.F
 		if away {
 			a.files.NoteSent(st)
 		}
-		a.checkChannels(ctx, cl, f, target.ID)
+		a.warnOfMissingChannels(ctx, cl, f, target.ID)
 	}
 	if !a.JSON {
 		plan, slots := f.Summary(target.Name), target.Slots

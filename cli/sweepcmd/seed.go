@@ -12,9 +12,9 @@ import (
 	"swath/sweeps"
 )
 
-// chooseSeed decides and says where a sweep's added seeds go, before any of them trains. name is the user's choice, if any. It returns
+// chooseSeedDestination decides and says where a sweep's added seeds go, before any of them trains. name is the user's choice, if any. It returns
 // the seed of trials that had none, or "" if the coordinator's record has it.
-func (a *commands) chooseSeed(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, name string) (defaultSeed string, err error) {
+func (a *commands) chooseSeedDestination(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, name string) (defaultSeed string, err error) {
 	f, err := sweepfile.ParseRecorded(st)
 	if err != nil {
 		return "", err
@@ -28,7 +28,7 @@ func (a *commands) chooseSeed(ctx context.Context, cl *home.Client, st *sweeps.S
 	case st.Code.SeedName != "":
 		name = st.Code.SeedName
 	case len(names) == 0, hasSeeds, len(names) == 1 && found.Reached != "":
-		a.noteSeed(found)
+		a.reportSeedDestination(found)
 		return found.Default, nil
 	case len(names) == 1:
 		name = names[0]
@@ -48,7 +48,7 @@ func (a *commands) chooseSeed(ctx context.Context, cl *home.Client, st *sweeps.S
 		name = names[i]
 		err := cl.SetSeedName(ctx, string(st.ID), name, found.Candidates[i].Default)
 		if errors.Is(err, sweeps.ErrConflict) && !isChosen { // the sweep has seeds already, or the coordinator is older
-			a.noteSeed(found)
+			a.reportSeedDestination(found)
 			return found.Default, nil
 		}
 		if err != nil {
@@ -59,8 +59,8 @@ func (a *commands) chooseSeed(ctx context.Context, cl *home.Client, st *sweeps.S
 	return "", nil
 }
 
-// noteSeed says what the parameter seed does under its own name, unless it is simply the script's seed.
-func (a *commands) noteSeed(found sweepfile.SeedSearch) {
+// reportSeedDestination says what the parameter seed does under its own name, unless it is simply the script's seed.
+func (a *commands) reportSeedDestination(found sweepfile.SeedSearch) {
 	switch {
 	case found.Reached != "":
 		a.Note("seed sets %s", found.Reached)

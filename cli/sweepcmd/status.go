@@ -50,7 +50,7 @@ func (a *commands) statusCommand() *cobra.Command {
 			if source {
 				return a.printSource(cmd.Context(), args[0])
 			}
-			return a.status(cmd.Context(), args[0])
+			return a.runStatus(cmd.Context(), args[0])
 		},
 	}
 	a.AddJSONFlag(cmd.Flags(), "print one JSON object")
@@ -70,8 +70,8 @@ func (a *commands) printSource(ctx context.Context, sweep string) error {
 	return err
 }
 
-// whyIdle explains why no trial of a sweep is running, one sentence per string. It returns nil if one is, or if the sweep has ended.
-func (a *commands) whyIdle(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) ([]string, error) {
+// explainIdleSweep explains why no trial of a sweep is running, one sentence per string. It returns nil if one is, or if the sweep has ended.
+func (a *commands) explainIdleSweep(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) ([]string, error) {
 	switch {
 	case st.State.Terminal():
 	case cl.Offline && cl.OverSSH():
@@ -94,20 +94,20 @@ func (a *commands) withConnFlags(texts []string) (list []string) {
 	return list
 }
 
-func (a *commands) status(ctx context.Context, sweep string) error {
+func (a *commands) runStatus(ctx context.Context, sweep string) error {
 	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToRead, sweep)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	answer := a.query.Conclude(ctx, cl, st, "")
-	why, err := a.whyIdle(ctx, cl, st)
+	summary := a.query.Conclude(ctx, cl, st, "")
+	why, err := a.explainIdleSweep(ctx, cl, st)
 	if err != nil {
 		return err
 	}
-	file, unreadable := spec.Parse(st.Source, st.File) // another version of swath may have written it
+	file, parseErr := spec.Parse(st.Source, st.File) // another version of swath may have written it
 	warnings := st.AllWarnings.AtLeast(sweeps.LevelWarning)
-	if unreadable == nil && progress.LacksObjective(ctx, cl, st, file) {
+	if parseErr == nil && progress.LacksObjective(ctx, cl, st, file) {
 		w := progress.NoObjectiveWarning(st, file)
 		warnings.Add(w)
 		if !a.JSON { // the other warnings are rows of the status
@@ -118,11 +118,11 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 		status := statusJSON{Sweep: apijson.FromSweep(st), Waiting: a.withConnFlags(why), Notes: a.withConnFlags(st.AllWarnings.Notes())}
 		status.Errors = progress.FailureLines(ctx, cl, st)
 		status.Interrupted = cl.Offline && !st.State.Terminal()
-		if unreadable == nil {
+		if parseErr == nil {
 			status.Objective = file.Objective.Name
 		}
-		if answer != nil {
-			status.Answer = answer.Listed()
+		if summary != nil {
+			status.Answer = summary.Listed()
 		}
 		for _, w := range warnings {
 			status.Warnings = append(status.Warnings, a.WarningMessage(w))
@@ -133,43 +133,43 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 	if err != nil {
 		return err
 	}
-	over := ""
+	violations := ""
 	best := progress.BestTrial{}
-	if unreadable == nil {
-		best, over = progress.BestTrialOf(ctx, cl, st.ID, file), overLimits(ctx, cl, st, file)
+	if parseErr == nil {
+		best, violations = progress.BestTrialOf(ctx, cl, st.ID, file), describeConstraintViolations(ctx, cl, st, file)
 	}
 	left := describeTimeLeft(ctx, cl, st)
 	if st.By == cl.User() {
 		st.By = "" // the user knows
 	}
-	tellInterrupted(cl, st)
-	a.printStatus(st, workers, left, &best, answer, over, lastAct(ctx, cl, st.ID), why, progress.FailureLines(ctx, cl, st))
-	if answer != nil && answer.Answer != "" && answer.Table == nil {
+	markIfInterrupted(cl, st)
+	a.printStatus(st, workers, left, &best, summary, violations, describeLastAction(ctx, cl, st.ID), why, progress.FailureLines(ctx, cl, st))
+	if summary != nil && summary.Answer != "" && summary.Table == nil {
 		width, _ := console.TerminalWidth(a.Stdout)
 		fmt.Fprintln(a.Stdout)
-		if err := answer.WriteConfigurations(a.Stdout, nil, width); err != nil {
+		if err := summary.WriteConfigurations(a.Stdout, nil, width); err != nil {
 			return err
 		}
 	}
-	return a.printRunning(st, a.sparks(ctx, cl, st))
+	return a.printRunningTrials(st, a.sparklines(ctx, cl, st))
 }
 
 // describeTimeLeft estimates the remaining time of a sweep; empty if there is no estimate.
 func describeTimeLeft(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) (left string) {
 	if f, err := sweepfile.ParseRecorded(st); err == nil && !cl.Offline { // else another version wrote it
-		so := progress.TrialTimesOf(ctx, cl, st.ID)
-		so.TimeCurves(ctx, cl, st, f, console.Now())
-		if o, ok := so.ETA(st, f, console.Now()); ok {
+		times := progress.TrialTimesOf(ctx, cl, st.ID)
+		times.TimeCurves(ctx, cl, st, f, console.Now())
+		if o, ok := times.ETA(st, f, console.Now()); ok {
 			left = o.String()
-		} else if st.Total < 0 && st.State == sweeps.SweepRunning && so.Trials > 0 {
-			left = fmt.Sprintf("unlimited, because run_cap is not set; a trial takes %s", console.FineDuration(so.MeanTrial()))
+		} else if st.Total < 0 && st.State == sweeps.SweepRunning && times.Trials > 0 {
+			left = fmt.Sprintf("unlimited, because run_cap is not set; a trial takes %s", console.FineDuration(times.MeanTrial()))
 		}
 	}
 	return left
 }
 
-// overLimits describes how many trials violate metric constraints.
-func overLimits(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, file *spec.Spec) string {
+// describeConstraintViolations describes how many trials violate metric constraints.
+func describeConstraintViolations(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, file *spec.Spec) string {
 	if len(file.Limits) == 0 {
 		return ""
 	}
@@ -190,7 +190,7 @@ func overLimits(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, fi
 // trials that violate metric constraints. act is the latest audit log entry. why explains what the next trial waits for, if no trial runs.
 // failures are the errors of failed trials.
 func (a *commands) printStatus(
-	st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, left string, best *progress.BestTrial, answer *analysis.Conclusion, over, act string,
+	st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, timeLeft string, best *progress.BestTrial, summary *analysis.Conclusion, violations, lastAction string,
 	why, failures []string,
 ) {
 	w := tabwriter.NewWriter(a.Stdout, 0, 0, 2, ' ', 0)
@@ -218,8 +218,8 @@ func (a *commands) printStatus(
 	}
 	row("state", "%s", state)
 	stopped := ""
-	if answer != nil && answer.Stopped > 0 {
-		stopped = fmt.Sprintf(" (%d stopped early)", answer.Stopped)
+	if summary != nil && summary.Stopped > 0 {
+		stopped = fmt.Sprintf(" (%d stopped early)", summary.Stopped)
 	}
 	row("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %d running, %d to retry",
 		console.EndedOfTotal(st), st.Counts.Finished, stopped, st.Counts.Failed, st.Counts.Cancelled, st.Begun, st.Counts.Retrying)
@@ -244,39 +244,39 @@ func (a *commands) printStatus(
 	if !st.Ended.IsZero() {
 		row("ended", "%s, after %s", st.Ended.Local().Format(time.DateTime), console.Duration(st.Ended.Sub(st.Created)))
 	}
-	if act != "" {
-		row("last action", "%s", act)
+	if lastAction != "" {
+		row("last action", "%s", lastAction)
 	}
-	if left != "" {
-		row("time", "%s", left)
+	if timeLeft != "" {
+		row("time", "%s", timeLeft)
 	}
-	hasSeveralWinners := answer != nil && (len(answer.Tradeoffs) > 0 || answer.Parts != nil)
+	hasSeveralWinners := summary != nil && (len(summary.Tradeoffs) > 0 || summary.Parts != nil)
 	if best.Trial != nil && !st.MayBe.WithholdWinner() && !hasSeveralWinners {
 		row("best", "%s:%s", best, best.Parameters())
 	}
-	if answer != nil && answer.Answer != "" {
-		row("summary", "%s", answer.Lead())
-		if answer.Table != nil {
-			rows("", answer.Table.Lines(width))
+	if summary != nil && summary.Answer != "" {
+		row("summary", "%s", summary.Lead())
+		if summary.Table != nil {
+			rows("", summary.Table.Lines(width))
 		}
-		for _, line := range answer.Lines() {
+		for _, line := range summary.Lines() {
 			row(line.Label, "%s", line.Text)
 		}
-		rows("note", answer.MinorNotes())
-		rows("scores", answer.OtherLines())
-		rows("effects", answer.MainEffects())
-		if settings := answer.Settings(); settings != "" {
+		rows("note", summary.MinorNotes())
+		rows("scores", summary.OtherLines())
+		rows("effects", summary.MainEffects())
+		if settings := summary.Settings(); settings != "" {
 			row("settings", "%s", settings)
 		}
 	}
-	if over != "" {
-		row("constraints", "%s", over)
+	if violations != "" {
+		row("constraints", "%s", violations)
 	}
 	if st.ReadFrom != nil {
 		row("metric", "%s", progress.MetricSourceNote(st.ReadFrom, st.BestLine))
 		others := st.ReadFrom.Others
-		if answer != nil {
-			others = slices.DeleteFunc(slices.Clone(others), func(name string) bool { return !answer.Catalog.Kind(name).IsMeasured() })
+		if summary != nil {
+			others = slices.DeleteFunc(slices.Clone(others), func(name string) bool { return !summary.Catalog.Kind(name).IsMeasured() })
 		}
 		if len(others) > 0 {
 			row("others", "the script also prints %s", plural.List(others))
@@ -305,9 +305,9 @@ func (a *commands) printStatus(
 	_ = w.Flush() // errors are ignored, as for all prints to standard output
 }
 
-// printRunning prints a table of the running trials, with the objective and the parameters that vary. sparks has the
+// printRunningTrials prints a table of the running trials, with the objective and the parameters that vary. sparks has the
 // curves of some trials, by index.
-func (a *commands) printRunning(st *sweeps.SweepStatus, sparks map[int64]string) error {
+func (a *commands) printRunningTrials(st *sweeps.SweepStatus, sparks map[int64]string) error {
 	metrics, names := []string{""}, []string(nil)
 	if file, err := spec.Parse(st.Source, st.File); err == nil { // else another version wrote it
 		metrics, names = []string{file.Objective.Name}, results.Varying(file)
@@ -347,7 +347,7 @@ func (a *commands) printRunning(st *sweeps.SweepStatus, sparks map[int64]string)
 			row = append(row, progress.ParamCell(t, name, st.Running))
 		}
 		if len(names) == 0 {
-			row = append(row, paramsLine(t.Params))
+			row = append(row, formatParams(t.Params))
 		}
 		rows = append(rows, row)
 	}
@@ -365,9 +365,9 @@ func (a *commands) printRunning(st *sweeps.SweepStatus, sparks map[int64]string)
 	return tabular.Write(a.Stdout, table, width)
 }
 
-// sparks draws the objective of running trials for a terminal, one line each. Errors are ignored, because the curves
+// sparklines draws the objective of running trials for a terminal, one line each. Errors are ignored, because the curves
 // are optional.
-func (a *commands) sparks(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) map[int64]string {
+func (a *commands) sparklines(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) map[int64]string {
 	file, err := spec.Parse(st.Source, st.File)
 	if _, is := console.TerminalWidth(a.Stdout); !is || err != nil || file.Objective.Name == "" || st.Begun == 0 {
 		return nil
@@ -390,8 +390,8 @@ func (a *commands) sparks(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 	return curves
 }
 
-// paramsLine formats all parameters.
-func paramsLine(p sweeps.Params) string {
+// formatParams formats all parameters.
+func formatParams(p sweeps.Params) string {
 	var names []string
 	for _, l := range p.Leaves() {
 		names = append(names, l.Path)

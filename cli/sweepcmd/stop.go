@@ -25,7 +25,7 @@ TRIAL is SWEEP/INDEX or a trial ID. All trials must belong to the same sweep.`,
 			if len(args) == 0 {
 				return errors.New("stop needs a trial\nhint: specify it as SWEEP/INDEX; to stop a whole sweep, use `swath cancel SWEEP`")
 			}
-			sweep, indices, err := a.individualTrials(cmd.Context(), "stop", args)
+			sweep, indices, err := a.parseTrialArgsWithIDs(cmd.Context(), "stop", args)
 			if err != nil {
 				return err
 			}

@@ -43,8 +43,8 @@ func (a *commands) submitCommand() *cobra.Command {
 	return cmd
 }
 
-// checkChannels warns if the coordinator is missing a notification channel that the sweep uses.
-func (a *commands) checkChannels(ctx context.Context, cl *home.Client, f *sweepfile.File, id sweeps.SweepID) {
+// warnOfMissingChannels warns if the coordinator is missing a notification channel that the sweep uses.
+func (a *commands) warnOfMissingChannels(ctx context.Context, cl *home.Client, f *sweepfile.File, id sweeps.SweepID) {
 	if len(f.Spec.Notify) == 0 {
 		return
 	}
@@ -99,8 +99,8 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 		a.Note("another user has a sweep named %q, so this one is named %q", f.Spec.Name, st.Name)
 	}
 	a.Note("%s", f.Summary(st.Name))
-	a.checkChannels(ctx, cl, f, st.ID)
-	if err := a.noteMachines(ctx, cl, f); err != nil {
+	a.warnOfMissingChannels(ctx, cl, f, st.ID)
+	if err := a.reportMultiNodeCapacity(ctx, cl, f); err != nil {
 		return err
 	}
 	if idle := f.IdleClusterGPUsNote(ctx, cl); idle != "" {
@@ -113,7 +113,7 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 	status := statusJSON{Sweep: apijson.FromSweep(st)}
 	status.Objective = f.Spec.Objective.Name
 	if now, err := cl.Sweep(ctx, string(st.ID)); err == nil { // the sweep is accepted, so errors no longer matter
-		why, _ := a.whyIdle(ctx, cl, now)
+		why, _ := a.explainIdleSweep(ctx, cl, now)
 		status.Waiting = a.withConnFlags(why)
 	}
 	return a.PrintJSON(status)

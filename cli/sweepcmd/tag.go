@@ -53,22 +53,22 @@ A tag is one word. The tag "star" is the dashboard's star. To find trials later,
 
 // tag changes the tags and the note of the selected trials.
 func (a *commands) tag(ctx context.Context, args []string, opt tagOptions) error {
-	words := slices.IndexFunc(args, func(arg string) bool { return !strings.Contains(arg, "/") })
-	if words < 0 {
-		words = len(args)
+	firstTag := slices.IndexFunc(args, func(arg string) bool { return !strings.Contains(arg, "/") })
+	if firstTag < 0 {
+		firstTag = len(args)
 	}
 	var sweep string
 	var indices []int64
 	var err error
 	switch {
-	case opt.hasWhere && (words > 0 || len(args) == 0):
+	case opt.hasWhere && (firstTag > 0 || len(args) == 0):
 		return errors.New("--where needs a sweep, not trials\nhint: list the sweep and then the tags, as in: swath tag vit-heads --where 'loss < 1' good")
 	case opt.hasWhere:
-		sweep, words = args[0], 1
-	case words == 0:
+		sweep, firstTag = args[0], 1
+	case firstTag == 0:
 		return errors.New("tag needs a trial\nhint: list trials as SWEEP/INDEX and then the tags, as in: swath tag vit-heads/3 paper")
 	default:
-		sweep, indices, err = a.namedTrials(ctx, "tag", args[:words])
+		sweep, indices, err = a.parseTrialArgs(ctx, "tag", args[:firstTag])
 	}
 	if err != nil {
 		return err
@@ -79,14 +79,14 @@ func (a *commands) tag(ctx context.Context, args []string, opt tagOptions) error
 	}
 	defer cl.Close()
 	if indices == nil {
-		if indices, err = a.matching(ctx, cl, sweep, opt.where, func(results.Row) bool { return true }); err != nil {
+		if indices, err = a.matchingTrialIndices(ctx, cl, sweep, opt.where, func(results.Row) bool { return true }); err != nil {
 			return err
 		}
 		if len(indices) == 0 {
 			return fmt.Errorf("%w: no trial of %s matches --where '%s', so none was tagged", sweeps.ErrNotFound, sweep, opt.where)
 		}
 	}
-	m := sweeps.AnnotationChange{Sweep: sweeps.SweepID(sweep), Indices: indices, Add: args[words:]}
+	m := sweeps.AnnotationChange{Sweep: sweeps.SweepID(sweep), Indices: indices, Add: args[firstTag:]}
 	if opt.remove {
 		m.Add, m.Remove = nil, m.Add
 	}

@@ -119,7 +119,7 @@ func (a *commands) timeoutError(ctx context.Context, cl *home.Client, st *sweeps
 	state := "has not ended"
 	if now, err := cl.Sweep(ctx, string(st.ID)); err == nil {
 		state = fmt.Sprintf("is %s, and %s trials have ended", now.State, console.EndedOfTotal(now))
-		if why, err := a.whyIdle(ctx, cl, now); err == nil && len(why) > 0 {
+		if why, err := a.explainIdleSweep(ctx, cl, now); err == nil && len(why) > 0 {
 			state += "; " + strings.Join(why, "; ")
 		}
 	}

@@ -45,7 +45,7 @@ func scriptDefaults(file string, s *spec.Spec) map[string]string {
 	for _, p := range s.Space.Parameters() {
 		params[p.Name] = int64(0)
 	}
-	delivery, _ := f.deliver(params) // Read reports the error
+	delivery, _ := f.planDelivery(params) // Read reports the error
 	var keys []command.Declared
 	for _, edited := range delivery.Files {
 		keys = append(keys, command.ConfigKeys(edited.Path, read)...)

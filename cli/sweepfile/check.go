@@ -17,9 +17,9 @@ import (
 	"swath/trainer/data"
 )
 
-// maxChecked bounds the trials of a plan whose parameters are checked before the sweep is
+// maxCheckedTrials bounds the trials of a plan whose parameters are checked before the sweep is
 // taken.
-const maxChecked = 10_000
+const maxCheckedTrials = 10_000
 
 // CheckTrainer checks whether the sweep's built-in trainer accepts the parameters of the trials, and whether a trial
 // reports the objective. The errors are those of the first refused trial, with their positions in the file.
@@ -28,10 +28,10 @@ func (f *File) CheckTrainer() error {
 	if !ok {
 		return f.Spec.ErrorAt("trainer", "trainer %q does not exist\nhint: the built-in trainers are %s", f.Spec.Trainer, strings.Join(builtin.Names(), ", "))
 	}
-	objective := metricCheck{trainer: t, name: f.Spec.ReadObjective(), seen: map[string]bool{}}
-	var refused refusals
+	objective := metricCheck{trainer: t, name: f.Spec.ReadObjective(), isReported: map[string]bool{}}
+	var refused rejectedTrials
 	i := f.Plan.Skip(0)
-	for n := 0; i < f.Plan.Size() && n < maxChecked; i, n = f.Plan.Skip(i+1), n+1 {
+	for n := 0; i < f.Plan.Size() && n < maxCheckedTrials; i, n = f.Plan.Skip(i+1), n+1 {
 		p, err := f.Plan.At(i)
 		if errors.Is(err, sweeps.ErrExcluded) {
 			continue
@@ -51,7 +51,7 @@ func (f *File) CheckTrainer() error {
 			if err := checkContinue(t, b.Parameter, p.Params); err != nil {
 				return f.Spec.ErrorAt("budget", "budget: %s, or start each training run from scratch with budget: {parameter: %s, resume: false}", console.OneLine(err), b.Parameter)
 			}
-			if err := f.checkAdjusted(t); err != nil {
+			if err := f.checkAdjustableParams(t); err != nil {
 				return err
 			}
 		}
@@ -61,10 +61,10 @@ func (f *File) CheckTrainer() error {
 		refused.add(i, err)
 	}
 	var mistakes spec.FileErrors
-	if err := objective.check(i >= f.Plan.Size() && refused.bad == 0); err != nil {
+	if err := objective.check(i >= f.Plan.Size() && refused.count == 0); err != nil {
 		mistakes = append(mistakes, f.Spec.ErrorAt("metric.name", "metric: %s", console.OneLine(err)))
 	}
-	return inFileOrder(append(mistakes, f.refused(refused)...))
+	return inFileOrder(append(mistakes, f.rejectionErrors(refused)...))
 }
 
 // inFileOrder sorts mistakes by their position in the file; nil if there are none.
@@ -78,48 +78,48 @@ func inFileOrder(mistakes spec.FileErrors) error {
 	return mistakes
 }
 
-// refusals counts the trials that a trainer refuses, and keeps the error of the first.
-type refusals struct {
-	first    error
-	index    int64 // of the first refused trial
-	bad, all int64
+// rejectedTrials counts the trials that a trainer refuses, and keeps the error of the first.
+type rejectedTrials struct {
+	first        error
+	index        int64 // of the first refused trial
+	count, total int64
 }
 
-func (r *refusals) add(index int64, err error) {
-	r.all++
+func (r *rejectedTrials) add(index int64, err error) {
+	r.total++
 	if err == nil {
 		return
 	}
-	r.bad++
-	if r.bad == 1 {
+	r.count++
+	if r.count == 1 {
 		r.first, r.index = err, index
 	}
 }
 
-// refused returns the mistakes of the first refused trial, and says how many trials are refused.
-func (f *File) refused(r refusals) spec.FileErrors {
+// rejectionErrors returns the mistakes of the first refused trial, and says how many trials are refused.
+func (f *File) rejectionErrors(r rejectedTrials) spec.FileErrors {
 	if r.first == nil {
 		return nil
 	}
 	which := fmt.Sprintf("in trial %d", r.index)
 	switch {
-	case r.all == 1:
+	case r.total == 1:
 		which = "in the sweep's only trial"
-	case r.bad == r.all:
-		which = fmt.Sprintf("in trial %d; none of the %s%s trials can run", r.index, f.beginning(), console.Thousands(r.all))
-	case r.bad > 1:
-		which = fmt.Sprintf("in trial %d; %s of the %s%s trials cannot run", r.index, console.Thousands(r.bad), f.beginning(), console.Thousands(r.all))
+	case r.count == r.total:
+		which = fmt.Sprintf("in trial %d; none of the %s%s trials can run", r.index, f.samplePrefix(), console.Thousands(r.total))
+	case r.count > 1:
+		which = fmt.Sprintf("in trial %d; %s of the %s%s trials cannot run", r.index, console.Thousands(r.count), f.samplePrefix(), console.Thousands(r.total))
 	}
-	return f.atParameters(r.first, which)
+	return f.withParameterPositions(r.first, which)
 }
 
 // metricCheck looks for the objective among the metrics that trials report.
 type metricCheck struct {
-	trainer  trainer.Trainer
-	name     string // empty if the sweep has no objective
-	found    bool
-	reported []string
-	seen     map[string]bool
+	trainer    trainer.Trainer
+	name       string // empty if the sweep has no objective
+	found      bool
+	metrics    []string
+	isReported map[string]bool
 }
 
 // add adds the metrics that a trial with these parameters reports.
@@ -129,20 +129,20 @@ func (c *metricCheck) add(params map[string]any) error {
 	}
 	names, err := c.trainer.Reports(params)
 	for _, n := range names {
-		if !c.seen[n] {
-			c.seen[n], c.reported = true, append(c.reported, n)
+		if !c.isReported[n] {
+			c.isReported[n], c.metrics = true, append(c.metrics, n)
 		}
 	}
-	c.found = c.seen[c.name]
+	c.found = c.isReported[c.name]
 	return err
 }
 
 // check returns an error if no trial reports the objective. all says whether every trial of the sweep was added.
 func (c *metricCheck) check(all bool) error {
-	if c.name == "" || c.found || len(c.reported) == 0 {
+	if c.name == "" || c.found || len(c.metrics) == 0 {
 		return nil
 	}
-	return c.trainer.CheckMetric(c.name, c.reported, all)
+	return c.trainer.CheckMetric(c.name, c.metrics, all)
 }
 
 // checkContinue looks whether the trainer's trials can continue each other.
@@ -153,37 +153,37 @@ func checkContinue(t trainer.Trainer, param string, params map[string]any) error
 	return t.Continues(param, params)
 }
 
-// checkAdjusted returns an error if the sweep changes a parameter during a training run that must stay fixed.
-func (f *File) checkAdjusted(t trainer.Trainer) error {
+// checkAdjustableParams returns an error if the sweep changes a parameter during a training run that must stay fixed.
+func (f *File) checkAdjustableParams(t trainer.Trainer) error {
 	if !f.Spec.Adjusts() {
 		return nil
 	}
-	var can []string
+	var adjustable []string
 	for _, p := range t.Params {
 		if p.Adjustable {
-			can = append(can, p.Name)
+			adjustable = append(adjustable, p.Name)
 		}
 	}
 	for _, p := range f.Spec.Space.Parameters() {
-		if p.Size != 1 && p.Name != f.Spec.Budget.Parameter && p.Distribution != spec.Derived && !slices.Contains(can, p.Name) {
+		if p.Size != 1 && p.Name != f.Spec.Budget.Parameter && p.Distribution != spec.Derived && !slices.Contains(adjustable, p.Name) {
 			return f.Spec.ErrorAt("parameters", "parameters: method %s changes %s during a training run, but trainer %s can change only %s\nhint: give this parameter a single value",
-				f.Spec.Method, p.Name, t.Name, strings.Join(can, ", "))
+				f.Spec.Method, p.Name, t.Name, strings.Join(adjustable, ", "))
 		}
 	}
 	return nil
 }
 
-// beginning is part of a message, and says that only the first trials were checked.
-func (f *File) beginning() string {
-	if f.Plan.Size() > maxChecked {
+// samplePrefix is part of a message, and says that only the first trials were checked.
+func (f *File) samplePrefix() string {
+	if f.Plan.Size() > maxCheckedTrials {
 		return "first "
 	}
 	return ""
 }
 
-// atParameters adds the position in the file to the errors of a trainer. Each error begins with the parameter's name
+// withParameterPositions adds the position in the file to the errors of a trainer. Each error begins with the parameter's name
 // and a colon.
-func (f *File) atParameters(err error, which string) spec.FileErrors {
+func (f *File) withParameterPositions(err error, which string) spec.FileErrors {
 	list := []error{err}
 	var several interface{ Unwrap() []error }
 	if errors.As(err, &several) {
@@ -207,9 +207,9 @@ func (f *File) CheckData(ctx context.Context, dir string, note func(format strin
 		return nil
 	}
 	found := map[string]data.Set{}
-	var refused refusals
-	for i, p := range f.firstPlanned(maxChecked) {
-		name := dataSet(t, p.Params)
+	var refused rejectedTrials
+	for i, p := range f.firstPlanned(maxCheckedTrials) {
+		name := datasetOf(t, p.Params)
 		if name == "" {
 			continue
 		}
@@ -228,11 +228,11 @@ func (f *File) CheckData(ctx context.Context, dir string, note func(format strin
 			refused.add(i, t.CheckData(p.Params, set))
 		}
 	}
-	return inFileOrder(f.refused(refused))
+	return inFileOrder(f.rejectionErrors(refused))
 }
 
-// dataSet is the dataset of a built-in trainer's trial; empty for none.
-func dataSet(t builtin.Trainer, p sweeps.Params) string {
+// datasetOf is the dataset of a built-in trainer's trial; empty for none.
+func datasetOf(t builtin.Trainer, p sweeps.Params) string {
 	if name, ok := p["dataset"].(string); ok {
 		return name
 	}
@@ -254,7 +254,7 @@ func MissingDataset(dir string) func(trainer string, p sweeps.Params) (string, e
 		if !ok {
 			return "", nil // the trainer reports the error
 		}
-		name := dataSet(t, p)
+		name := datasetOf(t, p)
 		if _, there := found.Load(name); there || name == "" {
 			return "", nil
 		}

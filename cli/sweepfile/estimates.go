@@ -24,8 +24,8 @@ func SecondsToDuration(s float64) time.Duration {
 
 // Budget describes the cost of the sweep for a given trial duration and number of slots.
 func (f *File) Budget(trial time.Duration, slots int) string {
-	if most := f.Spec.MaxConcurrent; most > 0 {
-		slots = min(slots, most)
+	if limit := f.Spec.MaxConcurrent; limit > 0 {
+		slots = min(slots, limit)
 	}
 	each := trial.Seconds()
 	var b strings.Builder
@@ -33,25 +33,25 @@ func (f *File) Budget(trial time.Duration, slots int) string {
 	if f.Count.Bounded && f.Count.Exact {
 		work := each * float64(f.Count.Trials)
 		rounds := math.Ceil(float64(f.Count.Trials) / float64(slots))
-		verb := "take"
+		take := "take"
 		if f.Count.Trials == 1 {
-			verb = "takes"
+			take = "takes"
 		}
-		fmt.Fprintf(&b, "%s %s %s", console.TrialCount(f.Count.Trials), verb, console.Duration(SecondsToDuration(rounds*each)))
+		fmt.Fprintf(&b, "%s %s %s", console.TrialCount(f.Count.Trials), take, console.Duration(SecondsToDuration(rounds*each)))
 		if gpus := f.MeanGPUs(); work*gpus >= 180 {
 			fmt.Fprintf(&b, " and %.1f GPU hours", work*gpus/3600)
 		}
 	} else {
-		fmt.Fprintf(&b, "a day is enough for %s", console.TrialCount(f.within(24*time.Hour, trial, slots)))
+		fmt.Fprintf(&b, "a day is enough for %s", console.TrialCount(f.trialsWithin(24*time.Hour, trial, slots)))
 	}
 	if limit := f.Spec.TimeLimit; limit > 0 {
-		fmt.Fprintf(&b, "; the time limit of %s is enough for %s", console.Duration(limit), console.TrialCount(f.within(limit, trial, slots)))
+		fmt.Fprintf(&b, "; the time limit of %s is enough for %s", console.Duration(limit), console.TrialCount(f.trialsWithin(limit, trial, slots)))
 	}
 	return b.String()
 }
 
-// within is how many trials fit into a time.
-func (f *File) within(limit, trial time.Duration, slots int) int64 {
+// trialsWithin is how many trials fit into a time.
+func (f *File) trialsWithin(limit, trial time.Duration, slots int) int64 {
 	n := int64(limit/trial) * int64(slots)
 	if f.Count.Bounded {
 		n = min(n, f.Count.Trials)
@@ -59,15 +59,15 @@ func (f *File) within(limit, trial time.Duration, slots int) int64 {
 	return n
 }
 
-// lengths are the names of parameters that say for how many epochs a program trains.
-var lengths = []string{"epochs", "num_epochs", "n_epochs", "max_epochs", "num_train_epochs", "nepochs"}
+// epochParamNames are the names of parameters that say for how many epochs a program trains.
+var epochParamNames = []string{"epochs", "num_epochs", "n_epochs", "max_epochs", "num_train_epochs", "nepochs"}
 
 // epochs returns for how many epochs a trial trains; 0 if nothing tells.
 func (f *File) epochs(p sweeps.Params) float64 {
-	for _, name := range lengths {
+	for _, name := range epochParamNames {
 		v, has := p[name]
 		if !has {
-			v = f.usually(name)
+			v = f.numericDefault(name)
 		}
 		switch n := v.(type) {
 		case int64:
@@ -79,8 +79,8 @@ func (f *File) epochs(p sweeps.Params) float64 {
 	return 0
 }
 
-// usually returns the number that a parameter is unless it is given; nil if the trainer or the program has none.
-func (f *File) usually(name string) any {
+// numericDefault returns the number that a parameter is unless it is given; nil if the trainer or the program has none.
+func (f *File) numericDefault(name string) any {
 	if t, ok := builtin.Lookup(f.Spec.Trainer); ok {
 		for _, p := range t.Params {
 			if p.Name == name {
@@ -100,8 +100,8 @@ func (f *File) usually(name string) any {
 // ExpectedValues returns how many values of the objective a running trial will report, if it reports one per epoch, and otherwise 0.
 func (f *File) ExpectedValues(t *sweeps.Trial) int64 {
 	s, all := t.Metrics[f.Spec.Objective.Name], int64(math.Ceil(f.epochs(t.Params)))
-	each := s.Count > 2 && (s.LastStep == s.Count || s.LastStep == s.Count-1) // a program may print more often than once an epoch
-	if s.Count > all || (f.Spec.Trainer == "" && !each) {
+	isPerEpoch := s.Count > 2 && (s.LastStep == s.Count || s.LastStep == s.Count-1) // a program may print more often than once an epoch
+	if s.Count > all || (f.Spec.Trainer == "" && !isPerEpoch) {
 		return 0
 	}
 	return all

@@ -32,7 +32,7 @@ func PathOf(sw *sweeps.Sweep) string {
 // WarnOfEdits warns if the user has edited a sweep's file, and the sweep is about to continue without these edits.
 func (a *Loader) WarnOfEdits(cl *home.Client, st *sweeps.SweepStatus) {
 	path := PathOf(st.Sweep)
-	if path == "" || !isOwn(cl, st) {
+	if path == "" || !isSubmittedByUser(cl, st) {
 		return
 	}
 	keys := editedKeys(st.Sweep, path)

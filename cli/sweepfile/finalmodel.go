@@ -28,14 +28,14 @@ func (a *Loader) LoadFinalModel(ctx context.Context, file, trial string, opt Opt
 		a.Warn("population-based training changed the parameters along the way, but this run has only their last values")
 	}
 	a.NoteChanges(ctx, cl, search, "; the final model uses the current files")
-	opt.from = t
+	opt.sourceTrial = t
 	opt.seed = &Seed{search.Code.SeedName, search.Code.Seed}
 	f, err := a.Load(file, opt)
 	if err != nil {
 		return nil, err
 	}
 	f.Path = "-" // as for every generated file, so that the path still means the search
-	planned, err := f.first()
+	planned, err := f.firstTrial()
 	if err == nil {
 		a.Note("from trial %s/%d: %s", search.Name, t.Index, planned.Params.JSON())
 	}

@@ -21,9 +21,9 @@ func SameDirectory(a, b string) bool {
 }
 
 // IsNumberedName reports whether name equals of, with or without a numeric suffix.
-func IsNumberedName(name, of string) bool {
-	number, is := strings.CutPrefix(name, of+"-")
-	return name == of || (is && strings.Trim(number, "0123456789") == "")
+func IsNumberedName(name, base string) bool {
+	number, hasPrefix := strings.CutPrefix(name, base+"-")
+	return name == base || (hasPrefix && strings.Trim(number, "0123456789") == "")
 }
 
 // OwnsSweep reports whether a sweep belongs to the file's directory. If the sweep's directory no longer exists and the
@@ -55,12 +55,14 @@ func (f *File) ChangedSince(ctx context.Context, cl *home.Client, sw *sweeps.Swe
 	if hasOtherCode {
 		return "ran another version of the program"
 	}
-	if sw.Code.Config == sweeps.ConfigDefault && f.wrongDefault() != "" {
-		return "trained with " + f.wrongDefault() + " instead of the config file in the command, by a fault of an older swath"
+	if sw.Code.Config == sweeps.ConfigDefault && f.legacyDefaultConfig() != "" {
+		return "trained with " + f.legacyDefaultConfig() + " instead of the config file in the command, by a fault of an older swath"
 	}
 	data, _ := f.ScanData() // sending it reports the error
 	for _, d := range data {
-		differs := func(was sweeps.Data) bool { return was.Path == d.Path && was.Stamp != "" && was.Stamp != d.Data.Stamp }
+		differs := func(recorded sweeps.Data) bool {
+			return recorded.Path == d.Path && recorded.Stamp != "" && recorded.Stamp != d.Data.Stamp
+		}
 		if mayHaveOtherData && slices.ContainsFunc(sw.Data, differs) {
 			return "had other data in " + d.Path
 		}

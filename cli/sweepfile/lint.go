@@ -21,40 +21,40 @@ import (
 // This file finds mistakes that show only if the sweep file is compared with the program that it runs. They are warnings, because the source of a
 // program does not tell all.
 
-// mistake is a warning about a sweep file. It is grave if trials would fail, or be alike.
-type mistake struct {
+// lintWarning is a warning about a sweep file. It is grave if trials would fail, or be alike.
+type lintWarning struct {
 	*spec.FileError
-	grave bool
-	hint  string // the fix, if the message does not have it
+	isSevere bool
+	hint     string // the fix, if the message does not have it
 }
 
-// maxCompared is how many trials are compared with the program's options.
-const maxCompared = 20
+// maxLintedTrials is how many trials are compared with the program's options.
+const maxLintedTrials = 20
 
-// mistakes compares the parameters with what the program takes.
-func (f *File) mistakes() (all []mistake) {
+// lintParameters compares the parameters with what the program takes.
+func (f *File) lintParameters() (all []lintWarning) {
 	task := f.Spec.Task()
 	if task.Trainer != "" {
 		return nil
 	}
 	values := map[string][]any{} // of the parameters in some trials
 	params := sweeps.Params{}    // of all of them, because some may lack one
-	for _, p := range f.firstPlanned(maxCompared) {
+	for _, p := range f.firstPlanned(maxLintedTrials) {
 		for name, v := range f.withSeedName(p.Params) {
 			params[name], values[name] = v, append(values[name], v)
 		}
 	}
 	names := slices.Sorted(maps.Keys(values))
 	program := code.Values(f.WorkDir, task).Program
-	runs := cmp.Or(f.Spec.Program, "the program")
-	warn := func(grave bool, name, format string, args ...any) {
-		all = append(all, mistake{FileError: f.Spec.ErrorAt(name, format, args...), grave: grave})
+	programName := cmp.Or(f.Spec.Program, "the program")
+	warn := func(severe bool, name, format string, args ...any) {
+		all = append(all, lintWarning{FileError: f.Spec.ErrorAt(name, format, args...), isSevere: severe})
 	}
-	all = append(f.joinedOptions(task, program), f.literalReferences(task, program, values)...)
+	all = append(f.lintJoinedOptions(task, program), f.lintLiteralReferences(task, program, values)...)
 	if program.Multirun(task, code.Script(task), params, code.Reader(f.WorkDir)) {
 		warn(true, "parameters", "%s", sweeps.MessageLines(command.MultirunWarning))
 	}
-	d, err := f.deliver(params)
+	d, err := f.planDelivery(params)
 	err = cmp.Or(f.deliveryError(), err)
 	if err != nil {
 		warn(errors.Is(err, sweeps.ErrInvalid) || len(task.Settings) > 0, "command", "%s", console.OneLine(err))
@@ -62,14 +62,14 @@ func (f *File) mistakes() (all []mistake) {
 	}
 	mustArrive := slices.DeleteFunc(slices.Clone(d.Rest), func(name string) bool { return slices.Contains(task.Inputs, name) })
 	inConfig := func(names ...string) string { return code.SettingsHint(f.WorkDir, task, params, names) }
-	if stray := f.strayParameters(program, params, mustArrive); stray != nil {
-		return append(all, stray...)
+	if unknown := f.lintUnknownParameters(program, params, mustArrive); unknown != nil {
+		return append(all, unknown...)
 	}
 	if unread, advice := program.Unread(mustArrive); unread != nil && command.PassesEach(task) {
-		warn(f.varies(unread), unread[0], "%s seems not to read %s\nhint: %s", runs, strings.Join(unread, ", "), cmp.Or(inConfig(unread...), advice))
+		warn(f.variesAny(unread), unread[0], "%s seems not to read %s\nhint: %s", programName, strings.Join(unread, ", "), cmp.Or(inConfig(unread...), advice))
 		return all
 	}
-	if unpassed, advice := f.unpassed(task, params, d.Rest); unpassed != nil {
+	if unpassed, advice := f.unpassedParameters(task, params, d.Rest); unpassed != nil {
 		warn(true, unpassed[0], "the command passes %s to no program, so trials differ only by chance\nhint: %s", strings.Join(unpassed, ", "), cmp.Or(inConfig(unpassed...), advice))
 		return all
 	}
@@ -79,12 +79,12 @@ func (f *File) mistakes() (all []mistake) {
 		}
 		return all
 	}
-	lacking := lacking(program, task, params, mustArrive)
+	lacking := parametersWithoutOption(program, task, params, mustArrive)
 	for _, name := range lacking {
-		warn(true, name, "%s has no option for %s\nhint: %s", runs, name, cmp.Or(inConfig(name), program.Instead(name)))
+		warn(true, name, "%s has no option for %s\nhint: %s", programName, name, cmp.Or(inConfig(name), program.Instead(name)))
 	}
 	if needed := program.Needs(task.Command, names); needed != nil && command.Passes(task) {
-		warn(true, "parameters", "%s does not run without %s\nhint: add it to `parameters`", runs, strings.Join(needed, ", "))
+		warn(true, "parameters", "%s does not run without %s\nhint: add it to `parameters`", programName, strings.Join(needed, ", "))
 	}
 	for _, name := range names {
 		for _, v := range values[name] {
@@ -97,12 +97,12 @@ func (f *File) mistakes() (all []mistake) {
 				if _, drawn := v.(float64); drawn && takes == "integers" {
 					how = "\nhint: list integers, or use a distribution that draws them, such as int_uniform or q_log_uniform_values"
 				}
-				warn(true, name, "%s of %s takes %s, not %s%s", name, runs, takes, sweeps.FormatValue(v), how)
+				warn(true, name, "%s of %s takes %s, not %s%s", name, programName, takes, sweeps.FormatValue(v), how)
 				break
 			}
 			if v == nil && program.MisreadsNull(name) && (isNamed || command.Passes(task)) {
 				warn(false, name, "%s gets null for %s as the string \"None\"\n"+
-					"hint: convert the string in the script, or make None the option's default and pass it with ${args}", runs, name)
+					"hint: convert the string in the script, or make None the option's default and pass it with ${args}", programName, name)
 				break
 			}
 		}
@@ -110,13 +110,13 @@ func (f *File) mistakes() (all []mistake) {
 	return all
 }
 
-// resumeMistakes warns if a program saves into its checkpoint directory, but does not get the option without which it starts over.
-func (f *File) resumeMistakes() []mistake {
+// lintResumeOption warns if a program saves into its checkpoint directory, but does not get the option without which it starts over.
+func (f *File) lintResumeOption() []lintWarning {
 	task := f.Spec.Task()
 	if task.Trainer != "" || task.StartsOver {
 		return nil
 	}
-	first, err := f.first()
+	first, err := f.firstTrial()
 	if err != nil || command.Resumes(task, first.Params) {
 		return nil
 	}
@@ -138,31 +138,31 @@ func (f *File) resumeMistakes() []mistake {
 		strings.Contains(f.Program().Text(), "get_last_checkpoint(") { // older Trainer scripts search their output directory
 		return nil
 	}
-	return []mistake{{
+	return []lintWarning{{
 		FileError: f.Spec.ErrorAt("parameters", "an interrupted trial may start over, because the option `%s` is not set", name),
 		hint:      fmt.Sprintf("add the parameter `%s: {value: \"${resume}\"}`", name),
 	}}
 }
 
-// budgetMistakes recommends stating whether promoted trials resume, because only the user knows the script's schedule.
-func (f *File) budgetMistakes() []mistake {
+// lintBudget recommends stating whether promoted trials resume, because only the user knows the script's schedule.
+func (f *File) lintBudget() []lintWarning {
 	if b := f.Spec.Budget; b == nil || !b.Resume || f.Spec.Continuable() {
 		return nil
 	}
-	return []mistake{{
+	return []lintWarning{{
 		FileError: f.Spec.ErrorAt("budget", "promoted trials resume from the checkpoints of shorter ones, so they may differ from plain runs"),
 		hint:      "set `resume: false` under `budget`, or `resume: true` if nothing in the script, such as a learning rate schedule, depends on " + f.Spec.Budget.Parameter,
 	}}
 }
 
-// varies reports whether the sweep varies one of the parameters.
-func (f *File) varies(names []string) bool {
+// variesAny reports whether the sweep varies one of the parameters.
+func (f *File) variesAny(names []string) bool {
 	varied := results.Varying(f.Spec)
 	return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(varied, name) })
 }
 
-// lacking returns the parameters for which the program has no option.
-func lacking(program *command.Program, task *sweeps.Task, params sweeps.Params, names []string) []string {
+// parametersWithoutOption returns the parameters for which the program has no option.
+func parametersWithoutOption(program *command.Program, task *sweeps.Task, params sweeps.Params, names []string) []string {
 	lacking := program.Lacks(names)
 	if !command.Passes(task) || len(lacking) == 0 || slices.Contains(task.Command, "${args_no_hyphens}") { // lr=0.1 is no option
 		return nil
@@ -170,9 +170,9 @@ func lacking(program *command.Program, task *sweeps.Task, params sweeps.Params, 
 	return slices.DeleteFunc(lacking, func(name string) bool { return !slices.Contains(command.Rest(task.Command, params), name) })
 }
 
-// unpassed returns the parameters that the sweep varies, but that the command neither names nor passes together with all others, and says
+// unpassedParameters returns the parameters that the sweep varies, but that the command neither names nor passes together with all others, and says
 // what to do. Programs that ask swath or W&B for the parameters get them anyway.
-func (f *File) unpassed(task *sweeps.Task, params sweeps.Params, outsideFiles []string) (names []string, advice string) {
+func (f *File) unpassedParameters(task *sweeps.Task, params sweeps.Params, outsideFiles []string) (names []string, advice string) {
 	if command.Passes(task) || command.CopiedSettings(task.Command, params).Path != "" {
 		return nil, ""
 	}
@@ -233,7 +233,7 @@ func (f *File) Takes(name string) bool {
 		return has
 	}
 	task := f.Spec.Task()
-	delivery, _ := f.deliver(sweeps.Params{name: int64(0)}) // after an error, the name remains
+	delivery, _ := f.planDelivery(sweeps.Params{name: int64(0)}) // after an error, the name remains
 	options := code.Values(f.WorkDir, task).Program.Configured(code.Script(task), nil, code.Reader(f.WorkDir))
 	return len(delivery.Rest) == 0 || slices.ContainsFunc(options, func(d command.Declared) bool { return d.Parameter == name })
 }

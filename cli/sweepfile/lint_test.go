@@ -48,7 +48,7 @@ func TestWarningsAboutGPUsAndResuming(t *testing.T) {
 			t.Fatal(err)
 		}
 		f, got := &File{Spec: s, Plan: plan, WorkDir: dir}, ""
-		for _, m := range append(f.gpuMistakes(func() bool { return c.hasGPUs }), f.resumeMistakes()...) {
+		for _, m := range append(f.lintGPUs(func() bool { return c.hasGPUs }), f.lintResumeOption()...) {
 			got += m.Message + "\n" + m.hint + "\n"
 		}
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
@@ -114,12 +114,12 @@ func TestOnlyWorkingArgumentsArePassed(t *testing.T) {
 		if err := f.Check(); err != nil {
 			t.Fatal(err)
 		}
-		first, _ := f.first()
+		first, _ := f.firstTrial()
 		argv, _ := f.Argv(first)
 		if got := strings.Join(argv, " "); c.args != anyArgs && got != strings.TrimSpace("python -m pkg.train "+c.args) {
 			t.Errorf("%s\n%sruns %q, want the arguments %q", c.source, c.file, got, c.args)
 		}
-		for _, m := range f.mistakes() {
+		for _, m := range f.lintParameters() {
 			warned += m.Message + "\n" + m.hint
 		}
 		if !strings.Contains(warned, c.warning) || (warned == "") != (c.warning == "") {

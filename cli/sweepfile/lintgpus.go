@@ -18,21 +18,21 @@ func (a *Loader) hasGPUs() bool {
 	return err == nil && len(set.Devices) > 0
 }
 
-// gpuMistakes compares what the command and the program say about GPUs with the sweep's resources. hasGPUs is slow, and is called only if
+// lintGPUs compares what the command and the program say about GPUs with the sweep's resources. hasGPUs is slow, and is called only if
 // there is a finding.
-func (f *File) gpuMistakes(hasGPUs func() bool) (all []mistake) {
+func (f *File) lintGPUs(hasGPUs func() bool) (all []lintWarning) {
 	needs, task := f.Spec.Needs(), f.Spec.Task()
 	if task.Trainer != "" || needs.NoGPU {
 		return nil
 	}
-	if m := f.launcherMistake(hasGPUs); m.FileError != nil {
+	if m := f.lintProcessCount(hasGPUs); m.FileError != nil {
 		all = append(all, m)
 	}
 	s := command.SelectsGPUs(task.Command, f.Program().Sources())
 	// Without resources, hiding all GPUs or choosing one by slot is deliberate.
 	deliberate := s.Value == "" || s.Value == "-1" || strings.Contains(strings.ToLower(s.Value), "slot")
 	if s.Variable != "" && (needs.WantsGPU() || (!deliberate && hasGPUs())) {
-		all = append(all, mistake{
+		all = append(all, lintWarning{
 			FileError: f.Spec.ErrorAt("resources", "%s sets %s, so trials ignore the GPUs that swath assigns, and may all use the same one", s.Where, s.Variable),
 			hint:      "remove the assignment; each trial sees only its own GPUs, numbered from 0",
 		})
@@ -40,9 +40,9 @@ func (f *File) gpuMistakes(hasGPUs func() bool) (all []mistake) {
 	return all
 }
 
-// launcherMistake compares the number of processes that a launcher starts with the number of GPUs of a trial.
-func (f *File) launcherMistake(hasGPUs func() bool) mistake {
-	for _, planned := range f.firstPlanned(maxCompared) { // the number may be a parameter
+// lintProcessCount compares the number of processes that a launcher starts with the number of GPUs of a trial.
+func (f *File) lintProcessCount(hasGPUs func() bool) lintWarning {
+	for _, planned := range f.firstPlanned(maxLintedTrials) { // the number may be a parameter
 		needs, err := f.Spec.NeedsOf(planned.Params)
 		if err != nil {
 			continue
@@ -57,31 +57,31 @@ func (f *File) launcherMistake(hasGPUs func() bool) mistake {
 		if processes <= 0 || processes == gpus {
 			continue
 		}
-		m := mistake{hint: fmt.Sprintf("set `resources: {gpus: %d}`, or start one process per GPU", processes)}
+		m := lintWarning{hint: fmt.Sprintf("set `resources: {gpus: %d}`, or start one process per GPU", processes)}
 		if slices.Contains(f.Spec.ComputedResources(), "gpus") {
 			m.hint = "compute the number of processes and resources.gpus from the same parameter"
 		}
 		if needs.WantsGPU() {
-			m.grave = processes > gpus
+			m.isSevere = processes > gpus
 			m.FileError = f.Spec.ErrorAt("command", "`%s` does not match `resources`, which gives a trial %d GPU(s) per machine", launch.Flag, gpus)
 		} else {
-			m.grave = hasGPUs()
+			m.isSevere = hasGPUs()
 			m.FileError = f.Spec.ErrorAt("command", "`%s` starts %d processes, but the sweep file reserves no GPUs for them", launch.Flag, processes)
 			m.hint = fmt.Sprintf("set `resources: {gpus: %d}`, or `gpus: 0` if they train on CPUs", processes)
 		}
 		return m
 	}
-	return mistake{}
+	return lintWarning{}
 }
 
-// containerMistakes warns if the command starts a container that gets none of a trial's variables.
-func (f *File) containerMistakes() []mistake {
+// lintContainer warns if the command starts a container that gets none of a trial's variables.
+func (f *File) lintContainer() []lintWarning {
 	task := f.Spec.Task()
 	isolation := command.IsolatingContainer(task.Command)
 	if isolation == "" {
 		return nil
 	}
-	return []mistake{{
+	return []lintWarning{{
 		FileError: f.Spec.ErrorAt("command", "%s hides a trial's variables from its container, so trials may all use GPU 0, lose their checkpoints, and not be stopped early", isolation),
 		hint:      "forward CUDA_VISIBLE_DEVICES and swath's other variables, as the manual shows under Containers",
 	}}

@@ -10,14 +10,14 @@ import (
 	"swath/worker/code"
 )
 
-// sharedOutputs warns about output paths that are the same in all trials.
-func (f *File) sharedOutputs() (all []mistake) {
+// lintSharedOutputs warns about output paths that are the same in all trials.
+func (f *File) lintSharedOutputs() (all []lintWarning) {
 	task := f.Spec.Task()
 	if task.Trainer != "" {
 		return nil
 	}
 	var trials []sweeps.Params
-	for _, p := range f.firstPlanned(maxCompared) {
+	for _, p := range f.firstPlanned(maxLintedTrials) {
 		trials = append(trials, p.Params)
 	}
 	read := func(file string) ([]byte, error) { return os.ReadFile(f.projectPath(file)) }
@@ -45,7 +45,7 @@ func (f *File) sharedOutputs() (all []mistake) {
 			from = " in " + o.Source
 		}
 		problem := f.Spec.ErrorAt(at, "all trials have the same output path, so they may overwrite or load each other's files: %s is %q%s", o.Name, o.Path, from)
-		all = append(all, mistake{FileError: problem, hint: fix + ", which is separate for each trial"})
+		all = append(all, lintWarning{FileError: problem, hint: fix + ", which is separate for each trial"})
 	}
 	return all
 }

@@ -19,8 +19,8 @@ var (
 	reference      = lazyregexp.New(`(\$+)\{([\w.-]+)\}`)
 )
 
-// joinedOptions warns about items of the command that have several options.
-func (f *File) joinedOptions(task *sweeps.Task, program *command.Program) (all []mistake) {
+// lintJoinedOptions warns about items of the command that have several options.
+func (f *File) lintJoinedOptions(task *sweeps.Task, program *command.Program) (all []lintWarning) {
 	for i, item := range task.Command {
 		m := severalOptions().FindStringSubmatch(item)
 		if m == nil || i == 0 || command.IsScript(task.Command, i) {
@@ -32,7 +32,7 @@ func (f *File) joinedOptions(task *sweeps.Task, program *command.Program) (all [
 		if !isOwn && (followsOption || len(program.Lacks(m[1:])) > 0) {
 			continue
 		}
-		all = append(all, mistake{
+		all = append(all, lintWarning{
 			FileError: f.Spec.ErrorAt("command", "%q is passed as one argument", item),
 			hint:      "write each argument as a separate item: " + strings.Join(strings.Fields(item), ", "),
 		})
@@ -40,8 +40,8 @@ func (f *File) joinedOptions(task *sweeps.Task, program *command.Program) (all [
 	return all
 }
 
-// literalReferences warns about ${name} of a parameter in env and in values. Expanding it would change Hydra's own interpolations.
-func (f *File) literalReferences(task *sweeps.Task, program *command.Program, values map[string][]any) (all []mistake) {
+// lintLiteralReferences warns about ${name} of a parameter in env and in values. Expanding it would change Hydra's own interpolations.
+func (f *File) lintLiteralReferences(task *sweeps.Task, program *command.Program, values map[string][]any) (all []lintWarning) {
 	referred := func(text string) string {
 		for _, m := range reference().FindAllStringSubmatch(text, -1) {
 			group, _, _ := strings.Cut(m[2], ".")
@@ -55,7 +55,7 @@ func (f *File) literalReferences(task *sweeps.Task, program *command.Program, va
 	}
 	for _, variable := range slices.Sorted(maps.Keys(task.Env)) {
 		if name := referred(task.Env[variable]); name != "" {
-			all = append(all, mistake{
+			all = append(all, lintWarning{
 				FileError: f.Spec.ErrorAt("env", "${%s} in env.%s is passed literally", name, variable),
 				hint:      fmt.Sprintf("begin the command with [env, %q], or compute a parameter with expr", variable+"="+task.Env[variable]),
 			})
@@ -66,7 +66,7 @@ func (f *File) literalReferences(task *sweeps.Task, program *command.Program, va
 		if name == "" || program.Interpolates(task.Command) || strings.Contains(f.Program().Text(), "OmegaConf") {
 			continue
 		}
-		all = append(all, mistake{
+		all = append(all, lintWarning{
 			FileError: f.Spec.ErrorAt(owner, "${%s} in the value of %s is passed literally", name, owner),
 			hint:      fmt.Sprintf(`compute the value with expr, as in {expr: '"run-" + string(%s)'}`, name),
 		})

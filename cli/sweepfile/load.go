@@ -31,19 +31,19 @@ import (
 
 // File is a parsed sweep file.
 type File struct {
-	Path    string
-	Call    string // what messages name in its place, if a program wrote the file; else empty
-	Source  []byte
-	Spec    *spec.Spec
-	Plan    *spec.Plan
-	Count   spec.Count
-	WorkDir string    // relative paths of the program begin here
-	data    []DataDir // once it was listed
-	code    *code.Program
-	sent    code.Tree // the snapshot, once it is uploaded
-	// withoutGoal is the file as its author wrote it, if it does not say the goal of its objective, and source has the goal that the objective's name
+	Path         string
+	Call         string // what messages name in its place, if a program wrote the file; else empty
+	Source       []byte
+	Spec         *spec.Spec
+	Plan         *spec.Plan
+	Count        spec.Count
+	WorkDir      string    // relative paths of the program begin here
+	data         []DataDir // once it was listed
+	code         *code.Program
+	uploadedTree code.Tree // the snapshot, once it is uploaded
+	// sourceWithoutGoal is the file as its author wrote it, if it does not say the goal of its objective, and source has the goal that the objective's name
 	// tells.
-	withoutGoal []byte
+	sourceWithoutGoal []byte
 	// ObjectiveOpen says that the file leaves its metric open, as a proposed file does. Then the objective comes from what the first trial prints.
 	ObjectiveOpen bool
 
@@ -53,27 +53,27 @@ type File struct {
 
 // Options are the flags of the commands that read a sweep file.
 type Options struct {
-	program string
-	runCap  uint64 // 0 keeps the file's run_cap
-	limit   string // empty keeps the file's time_limit
-	set     []string
-	strict  bool
-	call    string
-	muted   []string // kinds of warnings
+	program       string
+	runCap        uint64 // 0 keeps the file's run_cap
+	timeLimit     string // empty keeps the file's time_limit
+	set           []string
+	strict        bool
+	call          string
+	mutedWarnings []string // kinds of warnings
 
-	from *sweeps.Trial // its configuration replaces the file's search
-	seed *Seed         // the destination of that trial's seed
+	sourceTrial *sweeps.Trial // its configuration replaces the file's search
+	seed        *Seed         // the destination of that trial's seed
 }
 
 // AddFlags adds the options to a command's flags.
 func (opt *Options) AddFlags(f *pflag.FlagSet) {
 	f.StringVar(&opt.program, "program", "", "`file` to run, if the sweep file specifies no program")
 	f.Uint64Var(&opt.runCap, "run-cap", 0, "maximum number of trials; overrides run_cap in the sweep file")
-	f.StringVar(&opt.limit, "time-limit", "", "total `duration` that the sweep may run, such as 2h; overrides time_limit in the sweep file")
+	f.StringVar(&opt.timeLimit, "time-limit", "", "total `duration` that the sweep may run, such as 2h; overrides time_limit in the sweep file")
 	f.StringArrayVar(&opt.set, "set", nil, "fix a parameter with `NAME=VALUE`, overriding the sweep file; may be repeated")
 	f.BoolVar(&opt.strict, "strict", false, "treat warnings about the sweep file as errors")
 	f.StringVar(&opt.call, "call", "", "what messages name in place of a file that a program wrote to standard input")
-	f.StringSliceVar(&opt.muted, "mute", nil, "kinds of warnings that do not apply to a file that a program wrote")
+	f.StringSliceVar(&opt.mutedWarnings, "mute", nil, "kinds of warnings that do not apply to a file that a program wrote")
 	_, _ = f.MarkHidden("call"), f.MarkHidden("mute") // they exist
 }
 
@@ -104,7 +104,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	proposed := isProgram(file, source)
 	if proposed {
-		if file, source, err = a.propose(file, opt.set); err != nil {
+		if file, source, err = a.proposeSweepFile(file, opt.set); err != nil {
 			return nil, err
 		}
 	}
@@ -113,15 +113,15 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if opt.from != nil {
-		if source, err = spec.FinalModelFile(source, file, opt.from.Params); err != nil {
+	if opt.sourceTrial != nil {
+		if source, err = spec.FinalModelFile(source, file, opt.sourceTrial.Params); err != nil {
 			return nil, err
 		}
 		opt.call = file + " --from"
 		a.LastFile = app.SweepSource{Call: opt.call} // the user's line numbers no longer apply
 	}
 	if !proposed { // a proposed file has them
-		if source, err = withValues(source, file, opt); err != nil {
+		if source, err = applySetFlags(source, file, opt); err != nil {
 			return nil, err
 		}
 	}
@@ -131,8 +131,8 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	if opt.runCap != 0 {
 		source = spec.WithRunCap(source, opt.runCap)
 	}
-	if opt.limit != "" {
-		if source, err = spec.WithTimeLimit(source, opt.limit); err != nil {
+	if opt.timeLimit != "" {
+		if source, err = spec.WithTimeLimit(source, opt.timeLimit); err != nil {
 			return nil, err
 		}
 	}
@@ -141,12 +141,12 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	source = spec.WithUsualGoal(source)
 	s, plan, err := spec.Read(source, file)
 	if err == nil && len(s.Refused) > 0 {
-		if program := jobProgram(s.Job); program != "" {
+		if program := wandbJobProgram(s.Job); program != "" {
 			a.Note("the job runs %s; to run another file, pass --program", program)
 			source = spec.WithProgram(source, program)
-			said := s.Warnings // warnings about the file as the user wrote it, before the program was added
+			originalWarnings := s.Warnings // warnings about the file as the user wrote it, before the program was added
 			if s, plan, err = spec.Read(source, file); s != nil {
-				s.Warnings = said
+				s.Warnings = originalWarnings
 			}
 		}
 	}
@@ -166,7 +166,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		return nil, warnings
 	}
 	for _, w := range warnings {
-		if !slices.Contains(opt.muted, w.Kind) {
+		if !slices.Contains(opt.mutedWarnings, w.Kind) {
 			a.FileWarning(w)
 		}
 	}
@@ -185,7 +185,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	f := &File{Path: file, Call: opt.call, Source: source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: cwd, ObjectiveOpen: spec.LeavesObjective(source)}
 	if !bytes.Equal(source, written) && s.Objective.Goal == sweeps.Maximize {
-		f.withoutGoal = written
+		f.sourceWithoutGoal = written
 	}
 	f.seed = opt.seed
 	f.chooseWorkDir()
@@ -200,14 +200,14 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 
 // lint prints the warnings that come from comparing the file with its program. With --strict, the severe ones are errors.
 func (a *Loader) lint(f *File, opt Options) error {
-	var grave spec.FileErrors
-	for _, m := range slices.Concat(f.mistakes(), f.escapedSettings(), f.overriddenSettings(), f.sharedOutputs(), f.gpuMistakes(a.hasGPUs), f.containerMistakes(),
-		f.seedMistakes(), f.resumeMistakes(), f.budgetMistakes(), f.unrestoredOutputs()) {
-		if opt.strict && m.grave {
+	var severe spec.FileErrors
+	for _, m := range slices.Concat(f.lintParameters(), f.lintConfigOutsideView(), f.lintUnlistedConfig(), f.lintSharedOutputs(), f.lintGPUs(a.hasGPUs), f.lintContainer(),
+		f.lintSeeds(), f.lintResumeOption(), f.lintBudget(), f.lintUnrestoredOutputs()) {
+		if opt.strict && m.isSevere {
 			if m.hint != "" {
 				m.Message += ": " + m.hint
 			}
-			grave = append(grave, m.FileError)
+			severe = append(severe, m.FileError)
 			continue
 		}
 		if m.hint != "" {
@@ -215,13 +215,13 @@ func (a *Loader) lint(f *File, opt Options) error {
 		}
 		a.Note("%s: warning: %s", a.ErrorPosition(m.FileError), m.Message)
 	}
-	if grave != nil {
-		return grave
+	if severe != nil {
+		return severe
 	}
-	if f.addsSeeds() != "" && f.FindSeed().IsLost {
+	if f.seedAddingKey() != "" && f.FindSeed().IsLost {
 		a.Note("note: %s", LostSeedNote)
 	}
-	if note := f.hiddenNote(); note != "" {
+	if note := f.hiddenFilesNote(); note != "" {
 		a.Note("%s", note)
 	}
 	return nil
@@ -230,18 +230,18 @@ func (a *Loader) lint(f *File, opt Options) error {
 // WithGoalOf returns the file for a sweep that has already started. If the file specifies no goal for its objective,
 // the sweep keeps its current goal.
 func (f *File) WithGoalOf(before *spec.Spec) *File {
-	if f.withoutGoal == nil || before.Objective.Name != f.Spec.Objective.Name || before.Objective.Goal == f.Spec.Objective.Goal {
+	if f.sourceWithoutGoal == nil || before.Objective.Name != f.Spec.Objective.Name || before.Objective.Goal == f.Spec.Objective.Goal {
 		return f
 	}
-	s, plan, err := spec.Read(f.withoutGoal, f.Path)
+	s, plan, err := spec.Read(f.sourceWithoutGoal, f.Path)
 	if err != nil {
 		return f
 	}
 	kept := *f
-	kept.Source = f.withoutGoal
+	kept.Source = f.sourceWithoutGoal
 	kept.Spec = s
 	kept.Plan = plan
-	kept.withoutGoal = nil
+	kept.sourceWithoutGoal = nil
 	return &kept
 }
 
@@ -255,7 +255,7 @@ func (f *File) chooseWorkDir() {
 	if err != nil {
 		return
 	}
-	for _, name := range append(f.modules(), f.programFiles()...) {
+	for _, name := range append(f.pythonModuleFiles(), f.programFiles()...) {
 		if fileio.IsFile(filepath.Join(f.WorkDir, name)) {
 			return
 		}
@@ -280,8 +280,8 @@ func (f *File) projectPath(path string) string {
 	return filepath.Join(f.WorkDir, path)
 }
 
-// modules returns the files that a module of Python may be, if the command starts one.
-func (f *File) modules() []string {
+// pythonModuleFiles returns the files that a module of Python may be, if the command starts one.
+func (f *File) pythonModuleFiles() []string {
 	items := f.Spec.Task().Command
 	i := slices.Index(items, "-m") + 1
 	if i == 0 || i == len(items) {
@@ -316,11 +316,11 @@ func (f *File) Check() error {
 
 // checkProgram looks for the program on this machine.
 func (f *File) checkProgram() error {
-	if p := f.Spec.Task().Program; p != "" && !fileio.IsFile(filepath.Join(f.WorkDir, p)) && !(filepath.IsAbs(p) && fileio.IsFile(p)) && !installed(p) {
+	if p := f.Spec.Task().Program; p != "" && !fileio.IsFile(filepath.Join(f.WorkDir, p)) && !(filepath.IsAbs(p) && fileio.IsFile(p)) && !isOnPath(p) {
 		return f.Spec.ErrorAt("program", "program %s: no such file in %s or beside the sweep file\n"+
 			"hint: run swath where the program is, or pass --no-check if only the workers have it", p, f.WorkDir)
 	}
-	planned, err := f.first()
+	planned, err := f.firstTrial()
 	if err != nil {
 		return err
 	}
@@ -348,8 +348,8 @@ func (f *File) checkProgram() error {
 	return nil
 }
 
-// installed reports whether a program is on the PATH.
-func installed(name string) bool {
+// isOnPath reports whether a program is on the PATH.
+func isOnPath(name string) bool {
 	_, err := exec.LookPath(name)
 	return err == nil && filepath.Base(name) == name
 }
@@ -358,7 +358,7 @@ func installed(name string) bool {
 func (f *File) Argv(p sweeps.Planned) ([]string, error) {
 	values := code.Values(f.WorkDir, f.Spec.Task())
 	values.ParamsFile, values.Names = "params.json", command.NamesOf(p.ID, p.Index, f.Spec.Name)
-	d, _ := f.deliver(p.Params) // Read has warned, and the workers may have other files
+	d, _ := f.planDelivery(p.Params) // Read has warned, and the workers may have other files
 	values.Rejected = code.NoHydraKeys(f.WorkDir, f.Spec.Task(), values.Program, d.Params)
 	argv, err := command.Line(d.Apply(f.Spec.Task()), d.Params, values)
 	if err != nil {
@@ -367,8 +367,8 @@ func (f *File) Argv(p sweeps.Planned) ([]string, error) {
 	return argv, nil
 }
 
-// first is the first trial that no constraint excludes.
-func (f *File) first() (sweeps.Planned, error) {
+// firstTrial is the first trial that no constraint excludes.
+func (f *File) firstTrial() (sweeps.Planned, error) {
 	for i := f.Plan.Skip(0); i < f.Plan.Size(); i = f.Plan.Skip(i + 1) {
 		p, err := f.Plan.At(i)
 		if errors.Is(err, sweeps.ErrExcluded) {
@@ -390,8 +390,8 @@ func (f *File) firstPlanned(n int) iter.Seq2[int64, sweeps.Planned] {
 	}
 }
 
-// maxFile bounds a sweep file, in bytes. The file is stored with the sweep's record, and sent with every trial.
-const maxFile = 4 << 20
+// maxFileSize bounds a sweep file, in bytes. The file is stored with the sweep's record, and sent with every trial.
+const maxFileSize = 4 << 20
 
 // ReadFile reads a sweep file; "-" is standard input.
 func (a *Loader) ReadFile(file string) ([]byte, error) {
@@ -407,13 +407,13 @@ func (a *Loader) ReadFile(file string) ([]byte, error) {
 		defer func() { _ = f.Close() }() // opened for reading
 		in = f
 	}
-	b, err := io.ReadAll(io.LimitReader(in, maxFile+1))
+	b, err := io.ReadAll(io.LimitReader(in, maxFileSize+1))
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s: cannot read the sweep file: %w", file, console.WithoutPath(err))
-	case len(b) > maxFile:
+	case len(b) > maxFileSize:
 		return nil, fmt.Errorf("%s: more than %d MiB, too large for a sweep file\n"+
-			"hint: check that it is the right file, and write a range of integers with min and max, not as a list", file, maxFile>>20)
+			"hint: check that it is the right file, and write a range of integers with min and max, not as a list", file, maxFileSize>>20)
 	}
 	return b, nil
 }

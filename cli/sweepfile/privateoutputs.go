@@ -16,43 +16,43 @@ import (
 
 // checkView returns an error if the file has keys that need a view, but its trials cannot have one.
 func (f *File) checkView() error {
-	if len(f.Spec.Settings) > 0 && f.function() != "" {
+	if len(f.Spec.Settings) > 0 && f.savedFunctionDir() != "" {
 		return f.Spec.ErrorAt("settings", "settings does not apply to a Python function, which gets its parameters as arguments")
 	}
-	if len(f.Spec.Outputs) == 0 || f.function() == "" {
+	if len(f.Spec.Outputs) == 0 || f.savedFunctionDir() == "" {
 		return nil
 	}
 	return f.Spec.ErrorAt("outputs", "outputs does not apply to a Python function, which runs in its caller's directory\n"+
 		"hint: save files under swath.path(NAME), which is separate for each trial")
 }
 
-// unrestoredOutputs warns if the file passes a checkpoint to its script, but no checkpoint is ever restored.
-func (f *File) unrestoredOutputs() []mistake {
-	if first, err := f.first(); err != nil || !f.Spec.StartsOver || !command.Resumes(f.Spec.Task(), first.Params) {
+// lintUnrestoredOutputs warns if the file passes a checkpoint to its script, but no checkpoint is ever restored.
+func (f *File) lintUnrestoredOutputs() []lintWarning {
+	if first, err := f.firstTrial(); err != nil || !f.Spec.StartsOver || !command.Resumes(f.Spec.Task(), first.Params) {
 		return nil
 	}
-	return []mistake{{
+	return []lintWarning{{
 		FileError: f.Spec.ErrorAt("outputs", "the file passes a checkpoint to the script, but with outputs, an interrupted trial starts over"),
 		hint:      "to restore its checkpoint and outputs, add `resume: true`",
 	}}
 }
 
-// hiddenNote names the user's files that trials do not see because of outputs; empty if there are none.
-func (f *File) hiddenNote() string {
-	const named = 3
+// hiddenFilesNote names the user's files that trials do not see because of outputs; empty if there are none.
+func (f *File) hiddenFilesNote() string {
+	const maxListed = 3
 	if len(f.Spec.Outputs) == 0 {
 		return ""
 	}
 	files, more := view.Hidden(f.WorkDir, f.Spec.Outputs)
 	files = slices.DeleteFunc(files, func(file string) bool { return slices.Contains(f.Spec.Settings, file) })
-	list := strings.Join(files[:min(len(files), named)], ", ")
+	list := strings.Join(files[:min(len(files), maxListed)], ", ")
 	switch {
 	case len(files) == 0:
 		return ""
 	case more:
 		list += " and many more"
-	case len(files) > named:
-		list += " and " + plural.Count(len(files)-named, "other file")
+	case len(files) > maxListed:
+		list += " and " + plural.Count(len(files)-maxListed, "other file")
 	}
 	return "outputs: these files of yours are hidden from the trials, and stay untouched: " + list
 }

@@ -34,30 +34,30 @@ func isProgram(file string, text []byte) bool {
 	return err != nil && command.Script(file, text)
 }
 
-// propose prints a sweep file for a program. If it is to run, and the user agrees, the file is written, and its name returned. What the program
+// proposeSweepFile prints a sweep file for a program. If it is to run, and the user agrees, the file is written, and its name returned. What the program
 // needs is asked first.
-func (a *Loader) propose(program string, set []string) (file string, source []byte, err error) {
+func (a *Loader) proposeSweepFile(program string, set []string) (file string, source []byte, err error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", nil, fmt.Errorf("working directory: %w", err)
 	}
-	reads := code.Values(dir, &sweeps.Task{Program: program}).Program
+	script := code.Values(dir, &sweeps.Task{Program: program}).Program
 	draft := spec.Draft{
-		Program: filepath.ToSlash(program), Given: set, Result: reads.Nameless(),
-		Trains: reads.Trains(), Modules: code.Elsewhere(dir, program), Saved: savedPaths(dir, program),
+		Program: filepath.ToSlash(program), Given: set, Result: script.Nameless(),
+		Trains: script.Trains(), Modules: code.Elsewhere(dir, program), Saved: savedPaths(dir, program),
 	}
 	named := code.ConfigCandidates(dir, &sweeps.Task{Command: append([]string{program}, set...)}, nil, false)
-	draft.Options, draft.Config = reads.Offers(named, os.ReadFile)
+	draft.Options, draft.Config = script.Offers(named, os.ReadFile)
 	if slices.ContainsFunc(set, command.SettingsFormat) && !strings.Contains(strings.Join(set, " "), draft.Config) {
 		draft.Config = "" // the user has chosen another file
 	}
-	draft.Options = append(draft.Options, reads.Configured(draft.Program, set, os.ReadFile)...)
-	asks := a.Command == "run" && a.CanAsk()
+	draft.Options = append(draft.Options, script.Configured(draft.Program, set, os.ReadFile)...)
+	canPrompt := a.Command == "run" && a.CanAsk()
 	if a.Command == "run" {
-		draft.Given = slices.Concat(a.withoutGPU(draft.Options), apart(draft.Options), begun(draft.Options), set)
+		draft.Given = slices.Concat(a.cpuFallbackAssignments(draft.Options), outputDirAssignments(draft.Options), trainingSwitchAssignments(draft.Options), set)
 	}
 	source, missing := draft.Propose()
-	for asks && len(missing) > 0 && missing[0] != spec.Unvaried {
+	for canPrompt && len(missing) > 0 && missing[0] != spec.Unvaried {
 		value, err := a.Prompt(fmt.Sprintf("%s needs a value for %s:", program, missing[0]))
 		if err != nil {
 			return "", nil, err
@@ -68,12 +68,12 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 		draft.Given = append(draft.Given, missing[0]+"="+value)
 		source, missing = draft.Propose()
 	}
-	if unknown := reads.Imported(); len(unknown) > 0 && slices.Contains(missing, spec.Unvaried) {
+	if unknown := script.Imported(); len(unknown) > 0 && slices.Contains(missing, spec.Unvaried) {
 		a.Warn("%s takes options from %s, which no installed package defines\nhint: activate the program's environment, and repeat the command",
 			program, strings.Join(unknown, ", "))
 	}
 	base := strings.TrimSuffix(filepath.Base(program), filepath.Ext(program))
-	file = unused(base, ".yaml")
+	file = unusedFileName(base, ".yaml")
 	if a.JSON {
 		err = a.PrintJSON(map[string]string{"event": "proposed", "file": file, "source": string(source)})
 	} else {
@@ -82,12 +82,12 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 	if err != nil {
 		return "", nil, err
 	}
-	var change adaptation
+	var change programEdit
 	if proposed, err := spec.Parse(source, file); err == nil && len(missing) == 0 {
-		change = adapt(program, reads, &File{Spec: proposed, WorkDir: dir})
+		change = planProgramEdit(program, script, &File{Spec: proposed, WorkDir: dir})
 	}
-	needsManualEdit := change.advice != "" && change.lines == nil
-	if !asks || len(missing) > 0 || needsManualEdit {
+	needsManualEdit := change.advice != "" && change.diffLines == nil
+	if !canPrompt || len(missing) > 0 || needsManualEdit {
 		fill := ""
 		if len(missing) > 0 {
 			fill = ", fill in " + strings.Join(missing, ", ")
@@ -99,9 +99,9 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 			sweeps.ErrInvalid, program, file, fill, command.Quoted(file))
 	}
 	question := fmt.Sprintf("write this to %s, and start the sweep?", file)
-	if change.lines != nil {
+	if change.diffLines != nil {
 		a.Note("%s does not read %s yet. The change below fixes that, and does not affect runs outside a sweep. The original would be saved as %s:\n%s",
-			program, strings.Join(change.unread, ", "), change.kept, strings.Join(change.lines, "\n"))
+			program, strings.Join(change.unreadParams, ", "), change.backupPath, strings.Join(change.diffLines, "\n"))
 		question = fmt.Sprintf("change %s, write the sweep to %s, and start it?", program, file)
 	}
 	if err := a.Confirm(question, "nothing was written"); err != nil {
@@ -130,17 +130,17 @@ func savedPaths(dir, program string) []command.SavedPath {
 	return paths
 }
 
-// unused returns the name of a file that does not exist yet.
-func unused(name, ending string) string {
-	file := name + ending
+// unusedFileName returns the name of a file that does not exist yet.
+func unusedFileName(name, ext string) string {
+	file := name + ext
 	for n := 2; fileio.Exists(file); n++ {
-		file = fmt.Sprintf("%s-%d%s", name, n, ending)
+		file = fmt.Sprintf("%s-%d%s", name, n, ext)
 	}
 	return file
 }
 
-// withoutGPU returns the values with which a program trains on the CPU, if it would use a GPU, and this machine has none.
-func (a *Loader) withoutGPU(options []command.Declared) (given []string) {
+// cpuFallbackAssignments returns the values with which a program trains on the CPU, if it would use a GPU, and this machine has none.
+func (a *Loader) cpuFallbackAssignments(options []command.Declared) (given []string) {
 	for _, o := range options {
 		if value := o.OnProcessor(); value != "" {
 			given = append(given, o.Parameter+"="+value)
@@ -155,9 +155,9 @@ func (a *Loader) withoutGPU(options []command.Declared) (given []string) {
 	return given
 }
 
-// apart returns the values with which each trial writes into its own directory: trials that run at the same time would overwrite each other's
+// outputDirAssignments returns the values with which each trial writes into its own directory: trials that run at the same time would overwrite each other's
 // files. A program that can resume writes into its checkpoint directory. It is not told to resume, because some scripts then train longer.
-func apart(options []command.Declared) (given []string) {
+func outputDirAssignments(options []command.Declared) (given []string) {
 	dir := "${artifacts}"
 	if slices.ContainsFunc(options, command.Declared.Resumes) {
 		dir = "${checkpoints}"
@@ -173,8 +173,8 @@ func apart(options []command.Declared) (given []string) {
 	return given
 }
 
-// begun returns the values with which a program does what a sweep is for, if it otherwise does nothing.
-func begun(options []command.Declared) (given []string) {
+// trainingSwitchAssignments returns the values with which a program does what a sweep is for, if it otherwise does nothing.
+func trainingSwitchAssignments(options []command.Declared) (given []string) {
 	for _, o := range options {
 		if o.Begins() {
 			given = append(given, o.Parameter+"=true")
@@ -183,42 +183,42 @@ func begun(options []command.Declared) (given []string) {
 	return given
 }
 
-// adaptation is a change of a program that does not read the parameters of a sweep. The zero value changes nothing.
-type adaptation struct {
-	program       string
-	kept          string // where the text from before the change stays
-	unread        []string
-	advice        string   // what the user can do
-	lines         []string // what changes, as diff shows it; none if only the user can make the change
-	before, after string
+// programEdit is a change of a program that does not read the parameters of a sweep. The zero value changes nothing.
+type programEdit struct {
+	program          string
+	backupPath       string // where the text from before the change stays
+	unreadParams     []string
+	advice           string   // what the user can do
+	diffLines        []string // what changes, as diff shows it; none if only the user can make the change
+	oldText, newText string
 }
 
-func adapt(program string, reads *command.Program, proposed *File) adaptation {
+func planProgramEdit(program string, script *command.Program, proposed *File) programEdit {
 	var names []string
 	params := sweeps.Params{}
 	for _, p := range proposed.Spec.Space.Parameters() {
 		names, params[p.Name] = append(names, p.Name), int64(1)
 	}
-	delivery, _ := proposed.deliver(params) // Read reports the error
+	delivery, _ := proposed.planDelivery(params) // Read reports the error
 	names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(delivery.Rest, name) })
-	c := adaptation{program: program, kept: unused(program, ".orig")}
-	c.unread, c.advice = reads.Unread(names)
+	c := programEdit{program: program, backupPath: unusedFileName(program, ".orig")}
+	c.unreadParams, c.advice = script.Unread(names)
 	if c.advice == "" {
-		c.unread = reads.Lacks(names)
-		if len(c.unread) > 0 {
-			c.advice = reads.Add(c.unread)
+		c.unreadParams = script.Lacks(names)
+		if len(c.unreadParams) > 0 {
+			c.advice = script.Add(c.unreadParams)
 		}
 	}
 	if text, err := os.ReadFile(program); err == nil && c.advice != "" {
-		c.before = string(text)
-		c.after, c.lines = reads.Edit(c.before, c.unread)
+		c.oldText = string(text)
+		c.newText, c.diffLines = script.Edit(c.oldText, c.unreadParams)
 	}
 	return c
 }
 
 // apply changes the program, unless somebody else has changed it.
-func (c adaptation) apply() error {
-	if c.lines == nil {
+func (c programEdit) apply() error {
+	if c.diffLines == nil {
 		return nil
 	}
 	path, err := filepath.EvalSymlinks(c.program)
@@ -226,15 +226,15 @@ func (c adaptation) apply() error {
 		return fmt.Errorf("change the program: %w", err)
 	}
 	now, err := os.ReadFile(path)
-	if err == nil && string(now) != c.before {
+	if err == nil && string(now) != c.oldText {
 		return fmt.Errorf("%w: %s has changed since it was read\nhint: repeat the command", sweeps.ErrConflict, c.program)
 	}
 	st, err := os.Stat(path)
 	if err == nil {
-		err = os.WriteFile(c.kept, now, st.Mode())
+		err = os.WriteFile(c.backupPath, now, st.Mode())
 	}
 	if err == nil {
-		err = fileio.Replace(path, []byte(c.after))
+		err = fileio.Replace(path, []byte(c.newText))
 	}
 	if err == nil {
 		err = os.Chmod(path, st.Mode())
@@ -284,13 +284,13 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 			program, plural.List(printed), example, f.Path, f.Path)
 		return false
 	}
-	aimed := spec.WithObjective(f.Source, o)
+	edited := spec.WithObjective(f.Source, o)
 	written, unchanged := f.AsWritten()
 	if !unchanged {
 		a.Note("the objective may be %s\nhint: if so, write `metric: {name: %[1]s, goal: %s}` in %s, and repeat the command", o.Name, o.Goal, f.Path)
 		return false // the user has changed the file, or the command line does
 	}
-	st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: aimed, File: f.Path, Resumes: true})
+	st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: edited, File: f.Path, Resumes: true})
 	if err == nil {
 		err = fileio.Replace(f.Path, spec.WithObjective(written, o))
 	}

@@ -19,10 +19,10 @@ func TestChecksUseTheRequestOfEachTrial(t *testing.T) {
 	}
 	hasGPUs := func() bool { return true }
 	f := withGPUs("n")
-	if m := f.launcherMistake(hasGPUs); m.FileError != nil {
+	if m := f.lintProcessCount(hasGPUs); m.FileError != nil {
 		t.Errorf("a false warning: %v", m.FileError)
 	}
-	if m := withGPUs("min(n, 2)").launcherMistake(hasGPUs); m.FileError == nil || !strings.Contains(m.Message, "gives a trial 2 GPU") {
+	if m := withGPUs("min(n, 2)").lintProcessCount(hasGPUs); m.FileError == nil || !strings.Contains(m.Message, "gives a trial 2 GPU") {
 		t.Errorf("four processes on two GPUs: %v", m.FileError)
 	}
 	if note := f.MultiNodeNote(nil); !strings.Contains(note, "with gpus (n) on each") {

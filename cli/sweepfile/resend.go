@@ -14,16 +14,16 @@ import (
 
 // Unsent reports whether this machine has code or data of the file's sweep that other machines cannot get from the coordinator.
 func (f *File) Unsent(sw *sweeps.Sweep) bool {
-	return fileio.Exists(f.WorkDir) && ((sw.Code.Digest == "" && f.canCopy()) || lacksData(sw))
+	return fileio.Exists(f.WorkDir) && ((sw.Code.Digest == "" && f.canSnapshot()) || hasUnsentData(sw))
 }
 
-func lacksData(sw *sweeps.Sweep) bool {
+func hasUnsentData(sw *sweeps.Sweep) bool {
 	return slices.ContainsFunc(sw.Data, func(d sweeps.Data) bool { return d.Digest == "" })
 }
 
 // SendUnsent uploads the code and data of a sweep that the user began on this machine alone.
 func (a *Loader) SendUnsent(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *File) error {
-	if !a.began(cl, st, f) || !f.Unsent(st.Sweep) {
+	if !a.isOwnSweep(cl, st, f) || !f.Unsent(st.Sweep) {
 		return nil
 	}
 	if f.Spec.FillsStudy() { // its trials need tickets from the study
@@ -33,15 +33,15 @@ func (a *Loader) SendUnsent(ctx context.Context, cl *home.Client, st *sweeps.Swe
 	return a.Resend(ctx, cl, st, f)
 }
 
-// began reports whether the sweep is this user's. Another user's sweep file must not choose what this process uploads or runs.
-func (a *Loader) began(cl *home.Client, st *sweeps.SweepStatus, f *File) bool {
-	if dir := f.function(); dir != "" && !SameDirectory(filepath.Dir(dir), filepath.Join(a.Config.Home, "functions")) {
+// isOwnSweep reports whether the sweep is this user's. Another user's sweep file must not choose what this process uploads or runs.
+func (a *Loader) isOwnSweep(cl *home.Client, st *sweeps.SweepStatus, f *File) bool {
+	if dir := f.savedFunctionDir(); dir != "" && !SameDirectory(filepath.Dir(dir), filepath.Join(a.Config.Home, "functions")) {
 		return false
 	}
-	return isOwn(cl, st)
+	return isSubmittedByUser(cl, st)
 }
 
-func isOwn(cl *home.Client, st *sweeps.SweepStatus) bool {
+func isSubmittedByUser(cl *home.Client, st *sweeps.SweepStatus) bool {
 	return st.By == "" || st.By == cl.User() || st.By == home.UserName()
 }
 
@@ -49,10 +49,10 @@ func isOwn(cl *home.Client, st *sweeps.SweepStatus) bool {
 // snapshot, they run what is in the directory anyway.
 func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) error {
 	f, err := ParseRecorded(st)
-	if err != nil || st.Code.Digest == "" || f.Spec.Snapshot || f.function() != "" || !fileio.Exists(f.WorkDir) {
+	if err != nil || st.Code.Digest == "" || f.Spec.Snapshot || f.savedFunctionDir() != "" || !fileio.Exists(f.WorkDir) {
 		return nil //nolint:nilerr // the coordinator says why it cannot read the file
 	}
-	if !isOwn(cl, st) && sweeps.SameCode(f.codeVersion(), st.Code.Version) {
+	if !isSubmittedByUser(cl, st) && sweeps.SameCode(f.codeVersion(), st.Code.Version) {
 		return nil // this is probably another checkout
 	}
 	return a.Resend(ctx, cl, st, f)
@@ -63,12 +63,12 @@ func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.Swee
 func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *File) (err error) {
 	e := sweeps.Edit{Source: st.Source, File: st.File, Of: len(st.Versions) + 1, Resumes: true}
 	unsent := f.Unsent(st.Sweep)
-	if lacksData(st.Sweep) || (unsent && f.function() != "") {
+	if hasUnsentData(st.Sweep) || (unsent && f.savedFunctionDir() != "") {
 		if e.Data, err = a.sendData(ctx, cl, st.ID, f, true); err != nil {
 			return err
 		}
 	}
-	if !f.Spec.Snapshot && f.canCopy() {
+	if !f.Spec.Snapshot && f.canSnapshot() {
 		e.Code, err = a.sendCode(ctx, cl, st.ID, f, true)
 		if st.Code.Digest != "" && !fileio.Exists(f.WorkDir) { // it was moved meanwhile, so the sweep's snapshot is the only complete one
 			e.Code, err = sweeps.Code{}, nil
@@ -99,7 +99,7 @@ func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	} else if st.Code.Digest != "" && e.Code.Digest != "" {
 		a.Note("%s: workers get the project's files as they are now", st.Name)
 	}
-	switch ignored := len(now.Data) < len(e.Data) || lacksData(now.Sweep); {
+	switch ignored := len(now.Data) < len(e.Data) || hasUnsentData(now.Sweep); {
 	case ignored:
 		a.Warn("other machines cannot get the data of %s, because the coordinator is older than this swath\nhint: upgrade the coordinator", st.Name)
 	case unsent:

@@ -46,9 +46,9 @@ func (f *File) CheckReuse(reuse *bool) error {
 	return f.Spec.CheckReuse()
 }
 
-// maxDigest bounds the files of a program that are read for its digest, in bytes. The digest of a larger file covers
+// maxDigestedFileSize bounds the files of a program that are read for its digest, in bytes. The digest of a larger file covers
 // only its size and modification time.
-const maxDigest = 32 << 20
+const maxDigestedFileSize = 32 << 20
 
 // ProgramDigest returns a digest of the files that the sweep's command names and that exist here, and of the names, sizes and
 // times of its data; empty if there is nothing of this. Trials of different programs, or with different data, are not equal.
@@ -84,7 +84,7 @@ func digestFile(sum io.Writer, name, path string) bool {
 		return false
 	}
 	content := fmt.Sprintf("%d bytes of %s", st.Size(), st.ModTime())
-	if st.Size() <= maxDigest {
+	if st.Size() <= maxDigestedFileSize {
 		b, err := os.ReadFile(path)
 		if err != nil {
 			return false

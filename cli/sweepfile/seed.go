@@ -46,11 +46,11 @@ const LostSeedNote = "swath found no option or config key for the seed, so repea
 func (f *File) FindSeed() (found SeedSearch) {
 	found.Default, _ = f.ParameterDefault(sweeps.SeedParam)
 	task := f.Spec.Task()
-	first, err := f.first()
+	first, err := f.firstTrial()
 	hasOwnSeed := slices.ContainsFunc(f.Spec.Space.Parameters(), func(p spec.ParameterInfo) bool { return spec.IsSeed(p.Name, nil) })
 	isNamed := strings.Contains(strings.Join(task.Command, " "), "${seed") || strings.Contains(strings.Join(task.Command, " "), "$seed")
 	passesJSON := command.Passes(task) && !command.PassesEach(task)
-	if err != nil || task.Trainer != "" || f.function() != "" || f.Spec.DefineByRun || hasOwnSeed || isNamed || passesJSON {
+	if err != nil || task.Trainer != "" || f.savedFunctionDir() != "" || f.Spec.DefineByRun || hasOwnSeed || isNamed || passesJSON {
 		return found
 	}
 	values, source := code.Values(f.WorkDir, task), f.Program().Text()
@@ -68,7 +68,7 @@ func (f *File) FindSeed() (found SeedSearch) {
 		}
 	}
 	seeded := withParameter(params, sweeps.SeedParam)
-	delivery, err := f.deliverAsNamed(seeded)
+	delivery, err := f.planDeliveryAsNamed(seeded)
 	isVariable := len(values.Variables(task.Command, sweeps.Params{sweeps.SeedParam: int64(0)})) > 0
 	if isVariable || program.OptionFor(task, sweeps.SeedParam) != "" || slices.Contains(found.Names(), sweeps.SeedParam) {
 		return SeedSearch{Default: found.Default}
@@ -133,7 +133,7 @@ func (f *File) seedKeys(program *command.Program, params sweeps.Params) (seeds [
 			if !spec.IsSeed(key, config.Values[key]) {
 				continue
 			}
-			if delivery, err := f.deliverAsNamed(withParameter(params, key)); err == nil && !slices.Contains(delivery.Rest, key) {
+			if delivery, err := f.planDeliveryAsNamed(withParameter(params, key)); err == nil && !slices.Contains(delivery.Rest, key) {
 				seeds = append(seeds, Seed{key, sweeps.FormatValue(cmp.Or(config.Values[key], any("")))})
 			}
 		}
@@ -169,8 +169,8 @@ func (f *File) withSeedName(params sweeps.Params) sweeps.Params {
 	return sweeps.WithSeedName(params, f.SeedName())
 }
 
-// addsSeeds returns the key by which the file repeats trials with other seeds; empty for none.
-func (f *File) addsSeeds() string {
+// seedAddingKey returns the key by which the file repeats trials with other seeds; empty for none.
+func (f *File) seedAddingKey() string {
 	switch {
 	case f.Spec.Repeat > 1:
 		return "repeat"
@@ -180,9 +180,9 @@ func (f *File) addsSeeds() string {
 	return ""
 }
 
-// seedMistakes warns if the seeds of repeat or settle have several possible destinations.
-func (f *File) seedMistakes() []mistake {
-	key := f.addsSeeds()
+// lintSeeds warns if the seeds of repeat or settle have several possible destinations.
+func (f *File) lintSeeds() []lintWarning {
+	key := f.seedAddingKey()
 	if key == "" {
 		return nil
 	}
@@ -198,13 +198,13 @@ func (f *File) seedMistakes() []mistake {
 	if key == "repeat" {
 		hint = "remove `repeat`, and " + hint
 	}
-	return []mistake{{FileError: f.Spec.ErrorAt(key, "the script has several seeds (%s), and %s %s", strings.Join(names, ", "), key, effect), hint: hint}}
+	return []lintWarning{{FileError: f.Spec.ErrorAt(key, "the script has several seeds (%s), and %s %s", strings.Join(names, ", "), key, effect), hint: hint}}
 }
 
 // seedError returns an error if the trials of repeat or settle could not start, because seed matches several keys.
 func (f *File) seedError(params sweeps.Params) error {
-	for _, m := range f.seedMistakes() {
-		if _, err := f.deliver(withParameter(params, sweeps.SeedParam)); err != nil {
+	for _, m := range f.lintSeeds() {
+		if _, err := f.planDelivery(withParameter(params, sweeps.SeedParam)); err != nil {
 			m.Message += "\nhint: " + m.hint
 			return m.FileError
 		}

@@ -18,39 +18,39 @@ import (
 	"swath/worker/code"
 )
 
-// maxCode is how large the copy of a program's directory may be.
-const maxCode = 256 << 20
+// maxSnapshotSize is how large the copy of a program's directory may be.
+const maxSnapshotSize = 256 << 20
 
 // sendCode uploads the program's directory to the coordinator for workers that do not have it, and returns its
 // description. If away is false, only this machine runs trials, so a copy is needed only if the sweep file requests a
 // snapshot. Without such a request, a directory that cannot be copied is only reported, because the workers may have
 // it.
-func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, away bool) (sweeps.Code, error) {
+func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, mayRunRemotely bool) (sweeps.Code, error) {
 	seed := f.newSeed().Default
 	if f.Spec.Trainer != "" {
 		return sweeps.Code{Seed: seed}, nil
 	}
 	program := f.Program()
-	c := sweeps.Code{Env: environment(f.Spec), Version: f.codeVersion(), Seed: seed}
+	c := sweeps.Code{Env: activeVirtualEnv(f.Spec), Version: f.codeVersion(), Seed: seed}
 	c.EnvTime = code.EnvironTime(c.Env)
 	if c.Env != "" {
 		c.Host, _ = os.Hostname() // without the host's name, workers compare the time
 		c.EnvInHome = code.InHome(c.Env)
 	}
-	if !f.Spec.Snapshot && !(away && f.canCopy()) {
+	if !f.Spec.Snapshot && !(mayRunRemotely && f.canSnapshot()) {
 		return c, nil
 	}
 	if word := program.Fixed(); f.Spec.Snapshot && word != "" {
 		return c, f.Spec.ErrorAt("code", "code: snapshot: the command names %s by an absolute path, which does not exist in a copy\n"+
 			"hint: use a path relative to the directory in which you run swath", word)
 	}
-	err := a.copyFolder(ctx, cl, id, f, &c)
+	err := a.uploadSnapshot(ctx, cl, id, f, &c)
 	switch {
 	case err == nil:
 		return c, nil
 	case ctx.Err() != nil, errors.Is(err, sweeps.ErrUnavailable):
 		return c, err
-	case f.function() != "":
+	case f.savedFunctionDir() != "":
 		a.Warn("other machines cannot run the sweep, because its function was not copied: %s", console.OneLine(err))
 		return c, nil
 	case f.Spec.Snapshot:
@@ -74,11 +74,11 @@ func (f *File) codeVersion() string {
 	if f.Spec.Trainer != "" {
 		return ""
 	}
-	return strings.TrimSpace(f.Program().Version().Digest + code.Named(f.WorkDir, f.inputs(), ""))
+	return strings.TrimSpace(f.Program().Version().Digest + code.Named(f.WorkDir, f.inputValues(), ""))
 }
 
-// inputs returns the values that may name files which belong to the version of the program.
-func (f *File) inputs() []any {
+// inputValues returns the values that may name files which belong to the version of the program.
+func (f *File) inputValues() []any {
 	var names []string
 	for _, p := range f.Spec.Space.Parameters() {
 		if p.When == "" { // where a parameter does not exist, the option has its default
@@ -97,9 +97,9 @@ func CurrentCode(st *sweeps.SweepStatus) string {
 	return f.codeVersion()
 }
 
-// environment returns the active virtual environment; empty for none. A worker that has it skips the installations of the sweep's
+// activeVirtualEnv returns the active virtual environment; empty for none. A worker that has it skips the installations of the sweep's
 // setup. Conda's base environment is active for everybody, so it does not count if there are setup commands.
-func environment(s *spec.Spec) string {
+func activeVirtualEnv(s *spec.Spec) string {
 	active := code.ActiveEnviron(os.Environ())
 	if len(s.Setup) > 0 && code.IsCondaBase(os.Environ(), active) {
 		return ""
@@ -107,29 +107,29 @@ func environment(s *spec.Spec) string {
 	return active
 }
 
-// canCopy reports whether this machine has the program, and whether the program can run in a copy.
-func (f *File) canCopy() bool {
-	if dir := f.function(); dir != "" {
+// canSnapshot reports whether this machine has the program, and whether the program can run in a copy.
+func (f *File) canSnapshot() bool {
+	if dir := f.savedFunctionDir(); dir != "" {
 		return fileio.Exists(dir)
 	}
 	return f.Spec.Trainer == "" && f.Program().Local()
 }
 
-// tree chooses the files of the program's copy. They do not include the data.
-func (f *File) tree(ctx context.Context) (code.Tree, error) {
-	if f.function() != "" {
+// snapshotTree chooses the files of the program's copy. They do not include the data.
+func (f *File) snapshotTree(ctx context.Context) (code.Tree, error) {
+	if f.savedFunctionDir() != "" {
 		return f.functionTree(ctx)
 	}
 	own := f.Program().Files()
 	for _, file := range f.Spec.Settings { // git may ignore it
 		own = append(own, filepath.Join(f.WorkDir, file))
 	}
-	return code.FindTree(f.WorkDir, own, f.Spec.Data, maxCode)
+	return code.FindTree(f.WorkDir, own, f.Spec.Data, maxSnapshotSize)
 }
 
-// copyFolder packs the directory of a program and uploads it, unless the coordinator has it.
-func (a *Loader) copyFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, c *sweeps.Code) error {
-	tree, err := f.tree(ctx)
+// uploadSnapshot packs the directory of a program and uploads it, unless the coordinator has it.
+func (a *Loader) uploadSnapshot(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, c *sweeps.Code) error {
+	tree, err := f.snapshotTree(ctx)
 	if err != nil {
 		return err
 	}
@@ -152,11 +152,11 @@ func (a *Loader) copyFolder(ctx context.Context, cl *home.Client, id sweeps.Swee
 	}
 	archive.Parts = parts
 	d := DataDir{sweeps.Data{Path: tree.Root, Size: info.Size}, archive}
-	if err := a.sendFolder(ctx, cl, id, &d, "", func(string, ...any) {}); err != nil {
+	if err := a.uploadDirectory(ctx, cl, id, &d, "", func(string, ...any) {}); err != nil {
 		return err
 	}
 	now := f.Program().Version()
-	f.sent = tree
+	f.uploadedTree = tree
 	c.Digest = info.Digest
 	c.Size = info.Size
 	c.Pieces = d.Digest

@@ -29,8 +29,8 @@ type DataDir struct {
 	*chunk.Folder
 }
 
-func newDataDir(path string, folder *chunk.Folder) DataDir {
-	return DataDir{sweeps.Data{Path: path, File: folder.File, Stamp: folder.Fingerprint(), Size: folder.Size(), Files: folder.Files()}, folder}
+func newDataDir(path string, listing *chunk.Folder) DataDir {
+	return DataDir{sweeps.Data{Path: path, File: listing.File, Stamp: listing.Fingerprint(), Size: listing.Size(), Files: listing.Files()}, listing}
 }
 
 // ScanData lists the data that the file names, without reading its contents.
@@ -51,11 +51,11 @@ func (f *File) ScanData() (list []DataDir, err error) {
 		if _, err := os.Lstat(filepath.Join(f.WorkDir, clean)); errors.Is(err, fs.ErrNotExist) {
 			return nil, f.Spec.ErrorAt("data", "data %s: no such file or directory in %s", name, f.WorkDir)
 		}
-		folder, err := chunk.Scan(filepath.Join(f.WorkDir, clean))
+		listing, err := chunk.Scan(filepath.Join(f.WorkDir, clean))
 		if err != nil {
 			return nil, f.Spec.ErrorAt("data", "data %s: %s", name, console.OneLine(err))
 		}
-		list = append(list, newDataDir(clean, folder))
+		list = append(list, newDataDir(clean, listing))
 	}
 	f.data = list
 	return list, nil
@@ -72,18 +72,18 @@ func (d DataDir) Summary() string {
 
 // sendData uploads the data that the coordinator is missing, and returns its description. If away is false, only this
 // machine runs trials, and they use the data in place.
-func (a *Loader) sendData(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, away bool) (list []sweeps.Data, err error) {
-	folders, err := f.ScanData()
+func (a *Loader) sendData(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, mayRunRemotely bool) (list []sweeps.Data, err error) {
+	dirs, err := f.ScanData()
 	if err != nil {
 		return nil, err
 	}
-	if away {
+	if mayRunRemotely {
 		if list, err = a.sendArrays(ctx, cl, id, f); err != nil {
 			return nil, err
 		}
 	}
-	for _, d := range folders {
-		if !away {
+	for _, d := range dirs {
+		if !mayRunRemotely {
 			list = append(list, sweeps.Data{Path: d.Path, Stamp: d.Data.Stamp, Size: d.Data.Size, Files: d.Data.Files})
 			continue
 		}
@@ -91,7 +91,7 @@ func (a *Loader) sendData(ctx context.Context, cl *home.Client, id sweeps.SweepI
 		if f.Spec.Snapshot { // the data may change from now on
 			source = ""
 		}
-		err := a.sendFolder(ctx, cl, id, &d, source, a.Note)
+		err := a.uploadDirectory(ctx, cl, id, &d, source, a.Note)
 		switch {
 		case ctx.Err() != nil:
 			a.Note("interrupted\nhint: repeat the command to continue the upload")
@@ -104,10 +104,10 @@ func (a *Loader) sendData(ctx context.Context, cl *home.Client, id sweeps.SweepI
 	return list, nil
 }
 
-// sendFolder describes a directory, and uploads what the coordinator lacks. The coordinator may read the directory at source itself,
+// uploadDirectory describes a directory, and uploads what the coordinator lacks. The coordinator may read the directory at source itself,
 // unless that is empty.
-func (a *Loader) sendFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID, d *DataDir, source string, note func(string, ...any)) error {
-	read := a.newMove("reading "+d.Path, d.Data.Size)
+func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps.SweepID, d *DataDir, source string, note func(string, ...any)) error {
+	read := a.startProgressMeter("reading "+d.Path, d.Data.Size)
 	m, err := d.Describe(ctx, chunk.Known(filepath.Join(a.Config.Home, "code"), d.Root), read.add)
 	read.end()
 	if err != nil {
@@ -116,18 +116,18 @@ func (a *Loader) sendFolder(ctx context.Context, cl *home.Client, id sweeps.Swee
 	text := m.Encode()
 	d.Digest = chunk.Digest(text)
 	send := func(digest string, data []byte, moved func(int64)) error {
-		return a.persist(ctx, func() error {
-			refused, err := cl.UploadData(ctx, id, digest, int64(len(data)), counted{bytes.NewReader(data), moved})
+		return a.retryWhileUnavailable(ctx, func() error {
+			refused, err := cl.UploadData(ctx, id, digest, int64(len(data)), countingReader{bytes.NewReader(data), moved})
 			if refused != "" {
 				err = fmt.Errorf("%w: %s", sweeps.ErrStorage, refused)
 			}
 			return err
 		})
 	}
-	for told := false; ; {
+	for announced := false; ; {
 		var found wire.FoundData
 		d.Source = source
-		err := a.persist(ctx, func() (err error) {
+		err := a.retryWhileUnavailable(ctx, func() (err error) {
 			found, err = cl.FindData(ctx, id, d.Data)
 			return err
 		})
@@ -152,16 +152,16 @@ func (a *Loader) sendFolder(ctx context.Context, cl *home.Client, id sweeps.Swee
 			size += m.Pieces[i].Size
 		}
 		switch {
-		case len(missing) == 0 && told:
+		case len(missing) == 0 && announced:
 			return nil
 		case len(missing) == 0:
 			note("%s, already on the coordinator", d.Summary())
 			return nil
 		default:
 			note("%s; copying %s to the coordinator", d.Summary(), bytesize.Format(size))
-			told = true
+			announced = true
 		}
-		sent := a.newMove(d.Path, size)
+		sent := a.startProgressMeter(d.Path, size)
 		err = chunk.Each(ctx, len(missing), func(i int, buf []byte) error {
 			n := int(missing[i])
 			data, err := m.Read(d.Root, n, buf)
@@ -178,11 +178,11 @@ func (a *Loader) sendFolder(ctx context.Context, cl *home.Client, id sweeps.Swee
 }
 
 // patience is how long an upload waits for a coordinator that cannot be reached.
-const uploadPatience = time.Minute
+const uploadRetryTimeout = time.Minute
 
-// persist repeats a call while the coordinator cannot be reached, for a while.
-func (a *Loader) persist(ctx context.Context, call func() error) error {
-	for end := time.Now().Add(uploadPatience); ; {
+// retryWhileUnavailable repeats a call while the coordinator cannot be reached, for a while.
+func (a *Loader) retryWhileUnavailable(ctx context.Context, call func() error) error {
+	for end := time.Now().Add(uploadRetryTimeout); ; {
 		err := call()
 		if !errors.Is(err, sweeps.ErrUnavailable) || ctx.Err() != nil || time.Now().After(end) {
 			return err
@@ -194,30 +194,30 @@ func (a *Loader) persist(ctx context.Context, call func() error) error {
 	}
 }
 
-// counted tells how much of it is read.
-type counted struct {
+// countingReader tells how much of it is read.
+type countingReader struct {
 	io.ReaderAt
-	moved func(bytes int64)
+	onRead func(bytes int64)
 }
 
-func (c counted) ReadAt(p []byte, off int64) (int, error) {
+func (c countingReader) ReadAt(p []byte, off int64) (int, error) {
 	n, err := c.ReaderAt.ReadAt(p, off)
-	c.moved(int64(n))
+	c.onRead(int64(n))
 	return n, err
 }
 
-// move shows the progress of what takes longer than a moment.
-type move struct {
-	total int64
-	done  atomic.Int64
-	stop  chan struct{}
-	ended chan struct{}
+// progressMeter shows the progress of what takes longer than a moment.
+type progressMeter struct {
+	total    int64
+	done     atomic.Int64
+	stop     chan struct{}
+	stopDone chan struct{}
 }
 
-func (a *Loader) newMove(name string, total int64) *move {
-	m := &move{total: total, stop: make(chan struct{}), ended: make(chan struct{})}
+func (a *Loader) startProgressMeter(name string, total int64) *progressMeter {
+	m := &progressMeter{total: total, stop: make(chan struct{}), stopDone: make(chan struct{})}
 	go func() {
-		defer close(m.ended)
+		defer close(m.stopDone)
 		shown := console.NewDownload(a.Stderr, name)
 		shown.Start = 0
 		defer shown.End()
@@ -235,9 +235,9 @@ func (a *Loader) newMove(name string, total int64) *move {
 	return m
 }
 
-func (m *move) add(bytes int64) { m.done.Add(bytes) }
+func (m *progressMeter) add(bytes int64) { m.done.Add(bytes) }
 
-func (m *move) end() {
+func (m *progressMeter) end() {
 	close(m.stop)
-	<-m.ended
+	<-m.stopDone
 }

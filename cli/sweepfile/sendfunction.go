@@ -17,12 +17,12 @@ import (
 	"swath/worker/code"
 )
 
-// function returns the directory of the saved Python function that the sweep runs; empty for none.
-func (f *File) function() string { return f.Spec.Task().SavedFunction() }
+// savedFunctionDir returns the directory of the saved Python function that the sweep runs; empty for none.
+func (f *File) savedFunctionDir() string { return f.Spec.Task().SavedFunction() }
 
-// equip is a Python program that adds what other machines need to a saved function. The caller may have found swath only
+// equipScript is a Python program that adds what other machines need to a saved function. The caller may have found swath only
 // through its own path. That comes last, because swath may have been upgraded since.
-const equip = `import json, pathlib, sys
+const equipScript = `import json, pathlib, sys
 saved = pathlib.Path(sys.argv[1])
 sys.path = sys.path[1:] + json.loads((saved / "how.json").read_bytes())["path"]
 from swath._travel import equip
@@ -30,8 +30,8 @@ equip(saved, sys.argv[2:])`
 
 // functionTree prepares a saved function for other machines, and lists its files except the arrays.
 func (f *File) functionTree(ctx context.Context) (code.Tree, error) {
-	tree := code.Tree{Root: f.function(), Dir: "."}
-	python := exec.CommandContext(ctx, f.Spec.Command[0], append([]string{"-c", equip, tree.Root}, f.Spec.Setup...)...)
+	tree := code.Tree{Root: f.savedFunctionDir(), Dir: "."}
+	python := exec.CommandContext(ctx, f.Spec.Command[0], append([]string{"-c", equipScript, tree.Root}, f.Spec.Setup...)...)
 	python.Dir = f.WorkDir
 	if out, err := python.CombinedOutput(); err != nil {
 		out = bytes.TrimSpace(out)
@@ -53,18 +53,18 @@ func (f *File) functionTree(ctx context.Context) (code.Tree, error) {
 
 // sendArrays uploads the large arrays of a saved function. They are data, which has no size limit, and which sweeps share.
 func (a *Loader) sendArrays(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File) (list []sweeps.Data, err error) {
-	dir := f.function()
+	dir := f.savedFunctionDir()
 	if dir == "" {
 		return nil, nil
 	}
 	names, _ := fs.Glob(os.DirFS(dir), sweeps.FunctionArrays+"*") // the pattern is valid
 	for _, name := range names {
-		folder, err := chunk.Scan(filepath.Join(dir, name))
+		listing, err := chunk.Scan(filepath.Join(dir, name))
 		if err != nil {
 			return nil, fmt.Errorf("read the function's data: %w", err)
 		}
-		d := newDataDir(name, folder)
-		if err := a.sendFolder(ctx, cl, id, &d, d.Root, func(string, ...any) {}); err != nil {
+		d := newDataDir(name, listing)
+		if err := a.uploadDirectory(ctx, cl, id, &d, d.Root, func(string, ...any) {}); err != nil {
 			return nil, fmt.Errorf("send the function's data: %w", err)
 		}
 		list = append(list, d.Data)

@@ -18,13 +18,13 @@ import (
 	"swath/worker/code"
 )
 
-// deliver says how a worker would give parameters to the program.
-func (f *File) deliver(params sweeps.Params) (*code.Delivery, error) {
-	return f.deliverAsNamed(f.withSeedName(params))
+// planDelivery says how a worker would give parameters to the program.
+func (f *File) planDelivery(params sweeps.Params) (*code.Delivery, error) {
+	return f.planDeliveryAsNamed(f.withSeedName(params))
 }
 
-// deliverAsNamed is deliver for parameters whose seed keeps its name.
-func (f *File) deliverAsNamed(params sweeps.Params) (*code.Delivery, error) {
+// planDeliveryAsNamed is deliver for parameters whose seed keeps its name.
+func (f *File) planDeliveryAsNamed(params sweeps.Params) (*code.Delivery, error) {
 	task, rule := f.Spec.Task(), sweeps.ConfigExact
 	if f.isRecorded {
 		rule = f.Spec.Config
@@ -32,10 +32,10 @@ func (f *File) deliverAsNamed(params sweeps.Params) (*code.Delivery, error) {
 	return code.Deliver(f.WorkDir, task, rule, code.Values(f.WorkDir, task), params, params)
 }
 
-// shapes returns the parameters of one trial for each set of names and kinds of values, because those decide which keys are set.
-func (f *File) shapes() (list []sweeps.Params) {
-	const most = 100
-	first, err := f.first()
+// representativeParams returns the parameters of one trial for each set of names and kinds of values, because those decide which keys are set.
+func (f *File) representativeParams() (list []sweeps.Params) {
+	const maxShapes = 100
+	first, err := f.firstTrial()
 	if err != nil || f.Spec.Trainer != "" {
 		return nil
 	}
@@ -44,8 +44,8 @@ func (f *File) shapes() (list []sweeps.Params) {
 		return []sweeps.Params{first.Params}
 	}
 	seen := map[string]bool{}
-	for _, p := range f.firstPlanned(maxChecked) {
-		if len(list) == most {
+	for _, p := range f.firstPlanned(maxCheckedTrials) {
+		if len(list) == maxShapes {
 			break
 		}
 		var shape strings.Builder
@@ -65,8 +65,8 @@ func (f *File) shapes() (list []sweeps.Params) {
 
 // deliveryError returns the first error that a trial would have in getting its parameters.
 func (f *File) deliveryError() error {
-	for _, params := range f.shapes() {
-		if _, err := f.deliver(params); err != nil {
+	for _, params := range f.representativeParams() {
+		if _, err := f.planDelivery(params); err != nil {
 			return err
 		}
 	}
@@ -84,28 +84,28 @@ func (f *File) configRule() sweeps.ConfigRule {
 	switch {
 	case f.Spec.Trainer != "":
 		return sweeps.ConfigDefault
-	case slices.ContainsFunc(f.shapes(), needsExactRule):
+	case slices.ContainsFunc(f.representativeParams(), needsExactRule):
 		return sweeps.ConfigExactOnly
-	case f.wrongDefault() != "":
+	case f.legacyDefaultConfig() != "":
 		return sweeps.ConfigNamedOnly
 	}
 	return sweeps.ConfigExact
 }
 
-// wrongDefault returns the config file with which released versions train in place of the one that the command names; empty for none.
-func (f *File) wrongDefault() string {
+// legacyDefaultConfig returns the config file with which released versions train in place of the one that the command names; empty for none.
+func (f *File) legacyDefaultConfig() string {
 	if f.Spec.Command == nil {
 		return ""
 	}
-	first, err := f.first()
+	first, err := f.firstTrial()
 	if err != nil {
 		return ""
 	}
 	return code.WrongDefault(f.WorkDir, f.Spec.Task(), first.Params)
 }
 
-// strayParameters reports those of the parameters outside the files of settings that are no options either.
-func (f *File) strayParameters(program *command.Program, params sweeps.Params, names []string) (all []mistake) {
+// lintUnknownParameters reports those of the parameters outside the files of settings that are no options either.
+func (f *File) lintUnknownParameters(program *command.Program, params sweeps.Params, names []string) (all []lintWarning) {
 	task := f.Spec.Task()
 	if len(task.Settings) == 0 || program.TakesAnyKey() {
 		return nil
@@ -124,16 +124,16 @@ func (f *File) strayParameters(program *command.Program, params sweeps.Params, n
 		if similar := suggest.Closest(name[strings.LastIndexByte(name, '.')+1:], keys); similar != "" {
 			hint = "did you mean " + similar + "?"
 		}
-		all = append(all, mistake{
+		all = append(all, lintWarning{
 			FileError: f.Spec.ErrorAt(name, "%s is neither a key of %s nor an option of the script", name, strings.Join(task.Settings, ", ")),
-			grave:     true, hint: cmp.Or(code.SettingsHint(f.WorkDir, task, params, []string{name}), hint),
+			isSevere:  true, hint: cmp.Or(code.SettingsHint(f.WorkDir, task, params, []string{name}), hint),
 		})
 	}
 	return all
 }
 
-// escapedSettings warns if the script may read the user's config file instead of the one in its view.
-func (f *File) escapedSettings() (all []mistake) {
+// lintConfigOutsideView warns if the script may read the user's config file instead of the one in its view.
+func (f *File) lintConfigOutsideView() (all []lintWarning) {
 	if len(f.Spec.Settings) == 0 {
 		return nil
 	}
@@ -152,15 +152,15 @@ func (f *File) escapedSettings() (all []mistake) {
 			default:
 				continue
 			}
-			all = append(all, mistake{FileError: f.Spec.ErrorAt("settings", "%s may read your %s %s, and so miss the parameters", source.Name, file, way), hint: hint})
+			all = append(all, lintWarning{FileError: f.Spec.ErrorAt("settings", "%s may read your %s %s, and so miss the parameters", source.Name, file, way), hint: hint})
 			break
 		}
 	}
 	return all
 }
 
-// overriddenSettings warns if the script also reads an unlisted config file with a swept key, which may take precedence.
-func (f *File) overriddenSettings() (all []mistake) {
+// lintUnlistedConfig warns if the script also reads an unlisted config file with a swept key, which may take precedence.
+func (f *File) lintUnlistedConfig() (all []lintWarning) {
 	if len(f.Spec.Settings) == 0 {
 		return nil
 	}
@@ -177,7 +177,7 @@ func (f *File) overriddenSettings() (all []mistake) {
 		text, _ := code.Reader(f.WorkDir)(file) // an unreadable file has no keys
 		if keys := slices.Sorted(maps.Keys(command.SettingsFile{Path: file, Keys: names}.Find(text))); len(keys) > 0 {
 			problem := f.Spec.ErrorAt("settings", "the script may take %s from %s, which is not listed", strings.Join(keys, ", "), file)
-			all = append(all, mistake{FileError: problem, hint: code.SettingsLine(task, file)})
+			all = append(all, lintWarning{FileError: problem, hint: code.SettingsLine(task, file)})
 		}
 	}
 	return all
@@ -185,8 +185,8 @@ func (f *File) overriddenSettings() (all []mistake) {
 
 // CommandNote shows the command of the first trial, and the options and config keys that the parameters set.
 func (f *File) CommandNote() string {
-	first, err := f.first()
-	if err != nil || f.Spec.Trainer != "" || f.function() != "" || len(f.Spec.Refused) > 0 {
+	first, err := f.firstTrial()
+	if err != nil || f.Spec.Trainer != "" || f.savedFunctionDir() != "" || len(f.Spec.Refused) > 0 {
 		return ""
 	}
 	argv, err := f.Argv(first)
@@ -196,7 +196,7 @@ func (f *File) CommandNote() string {
 	note := fmt.Sprintf("trial %d runs: %s", first.Index, strings.TrimPrefix(command.Quoted(argv...), "/usr/bin/env "))
 	var files []string
 	byFile := map[string][]string{}
-	for _, d := range f.destinations() {
+	for _, d := range f.parameterDestinations() {
 		if byFile[d.File] == nil {
 			files = append(files, d.File)
 		}
@@ -218,7 +218,7 @@ func (f *File) CommandNote() string {
 // RenamedNote lists the parameters that set an option or a key of another name; empty if there are none.
 func (f *File) RenamedNote() string {
 	var lines []string
-	for _, d := range f.destinations() {
+	for _, d := range f.parameterDestinations() {
 		if d.IsRenamed() {
 			lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s sets %s in %s", d.Parameter, d.Key, d.File), " in "))
 		}
@@ -226,11 +226,11 @@ func (f *File) RenamedNote() string {
 	return strings.Join(lines, "\n")
 }
 
-// destinations returns where the parameters of any trial go.
-func (f *File) destinations() (all []code.Destination) {
+// parameterDestinations returns where the parameters of any trial go.
+func (f *File) parameterDestinations() (all []code.Destination) {
 	task := f.Spec.Task()
-	for _, params := range f.shapes() {
-		delivery, _ := f.deliver(params) // Read has warned
+	for _, params := range f.representativeParams() {
+		delivery, _ := f.planDelivery(params) // Read has warned
 		_, hasSeed := params[sweeps.SeedParam]
 		for _, d := range delivery.Destinations(task, code.Values(f.WorkDir, task).Program) {
 			if hasSeed && d.Parameter == f.SeedName() {
@@ -271,14 +271,14 @@ func (f *File) isShortName(short, full string) bool {
 		return false
 	}
 	isInFile := func(params sweeps.Params) bool {
-		d, err := f.deliverAsNamed(params)
+		d, err := f.planDeliveryAsNamed(params)
 		return err == nil && !slices.Contains(d.Rest, short)
 	}
 	return isInFile(sweeps.Params{short: int64(0)}) && !isInFile(sweeps.Params{short: int64(0), full: int64(0)})
 }
 
-// withValues applies the assignments of --set to a sweep file.
-func withValues(source []byte, file string, opt Options) (_ []byte, err error) {
+// applySetFlags applies the assignments of --set to a sweep file.
+func applySetFlags(source []byte, file string, opt Options) (_ []byte, err error) {
 	for _, assignment := range opt.set {
 		if s, invalid := spec.Parse(source, file); invalid == nil { // Read reports the error
 			if opt.seed != nil {

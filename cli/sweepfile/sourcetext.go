@@ -20,11 +20,11 @@ func (f *File) sourceText() (text sweeps.SourceText) {
 		task.Data = append(slices.Clip(task.Data), d.Data)
 	}
 	switch {
-	case f.function() != "": // its modules are in the saved function
-		text = code.Open(f.function(), code.CommandWords(f.WorkDir, &task)).Record(code.Recording{Task: &task})
+	case f.savedFunctionDir() != "": // its modules are in the saved function
+		text = code.Open(f.savedFunctionDir(), code.CommandWords(f.WorkDir, &task)).Record(code.Recording{Task: &task})
 		text.Files = slices.DeleteFunc(text.Files, func(file sweeps.SourceFile) bool { return !file.InVersion() })
 	case f.Spec.Trainer == "":
-		text = f.Program().Record(code.Recording{Task: &task, Values: f.inputs(), Sent: f.sent})
+		text = f.Program().Record(code.Recording{Task: &task, Values: f.inputValues(), Sent: f.uploadedTree})
 	}
 	for _, d := range data {
 		text.Files = append(text.Files, sweeps.SourceFile{Path: d.Path, Digest: d.Data.Stamp, Role: sweeps.FileOfData, Omitted: true})
@@ -40,13 +40,13 @@ func (f *File) sourceText() (text sweeps.SourceText) {
 // NoteChanges says which results of a sweep came from other files than its directory has now, before more trials run. hint may be empty.
 func (a *Loader) NoteChanges(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, hint string) {
 	f, err := ParseRecorded(st)
-	if err != nil || st.Finished == 0 || !fileio.Exists(f.WorkDir) || !isOwn(cl, st) {
+	if err != nil || st.Finished == 0 || !fileio.Exists(f.WorkDir) || !isSubmittedByUser(cl, st) {
 		return
 	}
 	differences, _ := cl.CompareCode(ctx, st.ID, f.sourceText()) // the results report them in any case
 	for _, w := range differences {
 		switch isData := w.Kind == sweeps.WarnDataChanged; {
-		case isData && lacksData(st.Sweep):
+		case isData && hasUnsentData(st.Sweep):
 			a.Warn("%s, so those results are not comparable with new ones", w.Problem)
 		case isData:
 			a.Note("note: %s, but trials still get the data that was sent\nhint: to use the new data, run the sweep file again", w.Problem)
@@ -65,7 +65,7 @@ func ProgramOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, fil
 	if file.Trainer != "" {
 		return &command.Program{}
 	}
-	if isOwn(cl, st) && fileio.Exists(st.WorkDir) {
+	if isSubmittedByUser(cl, st) && fileio.Exists(st.WorkDir) {
 		return code.Values(st.WorkDir, file.Task()).Program
 	}
 	text, _ := cl.SourceText(ctx, st.ID) // a viewer may not read it, and an older coordinator has none

@@ -30,7 +30,7 @@ func (a *Loader) Submit(ctx context.Context, cl *home.Client, f *File, s Submiss
 		return nil, err
 	}
 	code.Config, code.SeedName = f.configRule(), f.SeedName()
-	renamesSeeds := code.SeedName != "" && f.addsSeeds() != ""
+	renamesSeeds := code.SeedName != "" && f.seedAddingKey() != ""
 	if renamesSeeds || code.Config == sweeps.ConfigExactOnly {
 		if err := cl.Require(ctx, []sweeps.Feature{sweeps.FeatureDestinations}); err != nil {
 			return nil, err
@@ -39,7 +39,7 @@ func (a *Loader) Submit(ctx context.Context, cl *home.Client, f *File, s Submiss
 	if note := f.RenamedNote(); note != "" {
 		a.Note("%s", note)
 	}
-	if wrong := f.wrongDefault(); wrong != "" {
+	if wrong := f.legacyDefaultConfig(); wrong != "" {
 		if err := cl.Require(ctx, []sweeps.Feature{sweeps.FeatureSettings}); errors.Is(err, sweeps.ErrConflict) {
 			return nil, f.Spec.ErrorAt("command", "the coordinator is older than this swath, and would train with %s instead of the config file in the command\n"+
 				"hint: upgrade the coordinator, or write ${settings:FILE} in place of the file", wrong)

@@ -41,7 +41,7 @@ func (f *File) IdleClusterGPUsNote(ctx context.Context, cl *home.Client) string 
 
 // MultiNodeNote describes whether the workers can run a multi-node trial of the sweep.
 func (f *File) MultiNodeNote(workers []sweeps.WorkerStatus) string {
-	needs, could := f.Spec.Needs(), 0
+	needs, qualified := f.Spec.Needs(), 0
 	for _, w := range workers {
 		tooSmall := slices.ContainsFunc(f.Requests(), func(r sweeps.Resources) bool {
 			lacks, _ := w.Lacks(r)
@@ -52,7 +52,7 @@ func (f *File) MultiNodeNote(workers []sweeps.WorkerStatus) string {
 			meets = meets && r.Met(w.Worker)
 		}
 		if w.Connected && w.Address != "" && !tooSmall && meets {
-			could++
+			qualified++
 		}
 	}
 	text := fmt.Sprintf("each trial runs on %d machines", needs.Machines)
@@ -60,14 +60,14 @@ func (f *File) MultiNodeNote(workers []sweeps.WorkerStatus) string {
 		text += fmt.Sprintf(", with %s on each", each)
 	}
 	switch {
-	case could >= needs.Machines:
+	case qualified >= needs.Machines:
 		return text
 	case len(f.Spec.ComputedResources()) > 0:
-		return text + fmt.Sprintf("; %d of the connected workers qualify for the largest trials, which wait for more", could)
-	case could == 0:
+		return text + fmt.Sprintf("; %d of the connected workers qualify for the largest trials, which wait for more", qualified)
+	case qualified == 0:
 		return text + "; no connected worker qualifies, so the trials wait for workers"
 	default:
-		return text + fmt.Sprintf("; only %d of the connected workers qualify, so the trials wait for more", could)
+		return text + fmt.Sprintf("; only %d of the connected workers qualify, so the trials wait for more", qualified)
 	}
 }
 
@@ -133,7 +133,7 @@ func (f *File) Summary(name string) string {
 		if p.Distribution == spec.Constant || p.Size == 1 {
 			continue
 		}
-		over = append(over, fmt.Sprintf("%s (%s)", p.Name, brief(p.Text, p.Size)))
+		over = append(over, fmt.Sprintf("%s (%s)", p.Name, abbreviateValues(p.Text, p.Size)))
 	}
 	if f.Spec.DefineByRun {
 		over = append(over, "the parameters that the trials define")
@@ -145,7 +145,7 @@ func (f *File) Summary(name string) string {
 	if f.Spec.Repeat > 1 {
 		fmt.Fprintf(&b, ", each with %d seeds", f.Spec.Repeat)
 	}
-	if by := f.excludedBy(); by != "" && f.Count.Excluded > 0 {
+	if by := f.exclusionCause(); by != "" && f.Count.Excluded > 0 {
 		points := "configurations"
 		if f.Count.Excluded == 1 {
 			points = "configuration"
@@ -161,7 +161,7 @@ func (f *File) Summary(name string) string {
 	}
 	for i, o := range goals {
 		fmt.Fprintf(&b, "%s %s %s", []string{";", ","}[min(i, 1)], o.Goal, o.Name)
-		if f.withoutGoal != nil && i == 0 {
+		if f.sourceWithoutGoal != nil && i == 0 {
 			b.WriteString(", inferred from its name (to change that, set `goal: minimize`)")
 		}
 	}
@@ -175,9 +175,9 @@ func (f *File) Summary(name string) string {
 	return b.String()
 }
 
-// excludedBy says what excludes points. It is empty if only a parameter's when does: such points differ only in
+// exclusionCause says what excludes points. It is empty if only a parameter's when does: such points differ only in
 // parameters that they do not have.
-func (f *File) excludedBy() string {
+func (f *File) exclusionCause() string {
 	switch {
 	case len(f.Spec.Space.Constraints()) == 0:
 		return ""
@@ -187,8 +187,8 @@ func (f *File) excludedBy() string {
 	return "constraints"
 }
 
-// brief shortens a long list of size values to the first ones.
-func brief(list string, size int64) string {
+// abbreviateValues shortens a long list of size values to the first ones.
+func abbreviateValues(list string, size int64) string {
 	const enough = 80
 	if len(list) <= enough {
 		return list

@@ -7,13 +7,13 @@ import (
 	"swath/internal/fileio"
 )
 
-// jobProgram finds the program of a job of W&B Launch; empty if it is not on this machine. A job is named after its
+// wandbJobProgram finds the program of a job of W&B Launch; empty if it is not on this machine. A job is named after its
 // source and the program. Each / in their paths is replaced by _, as in
 // team/project/job-source-project-examples_train.py:v0.
-func jobProgram(job string) string {
+func wandbJobProgram(job string) string {
 	name, _, _ := strings.Cut(job[strings.LastIndex(job, "/")+1:], ":")
 	for rest := name; rest != ""; {
-		if program := unslashed(".", rest); program != "" {
+		if program := findUnderscoredPath(".", rest); program != "" {
 			return program
 		}
 		next := strings.IndexAny(rest, "-_")
@@ -25,8 +25,8 @@ func jobProgram(job string) string {
 	return ""
 }
 
-// unslashed finds the file whose path below a directory has _ for some of its slashes.
-func unslashed(dir, name string) string {
+// findUnderscoredPath finds the file whose path below a directory has _ for some of its slashes.
+func findUnderscoredPath(dir, name string) string {
 	if path := filepath.Join(dir, name); name != "" && fileio.IsFile(path) {
 		return path
 	}
@@ -36,7 +36,7 @@ func unslashed(dir, name string) string {
 		}
 		sub := filepath.Join(dir, name[:i])
 		if i > 0 && fileio.IsDir(sub) {
-			if path := unslashed(sub, name[i+1:]); path != "" {
+			if path := findUnderscoredPath(sub, name[i+1:]); path != "" {
 				return path
 			}
 		}
