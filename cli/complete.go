@@ -120,7 +120,7 @@ func (a *invocation) sweepNames(ctx context.Context, cl *home.Client) (names []s
 	return names
 }
 
-// firstTrials are the first trials of a sweep, and the names that they have.
+// firstTrials returns the first trials of a sweep, and their column names.
 func (a *invocation) firstTrials(ctx context.Context, cl *home.Client, sweep string) (fields results.Fields, rows []results.Row) {
 	_, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Sort: "index", Limit: 200}, "", "")
 	if err != nil {
@@ -129,7 +129,7 @@ func (a *invocation) firstTrials(ctx context.Context, cl *home.Client, sweep str
 	return found.Fields, found.Rows
 }
 
-// sweepValueCompleter completes a flag's value with something of the sweep that the line names.
+// sweepValueCompleter completes a flag's value with names or indices from the sweep on the command line.
 func (a *invocation) sweepValueCompleter(choose func(*results.Fields, []results.Row) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		if len(args) == 0 {

@@ -22,7 +22,7 @@ func (a *App) AddYesFlag(f *pflag.FlagSet) {
 }
 
 // ConfirmChange asks for confirmation before a command changes another user's sweep, unless the command is already
-// confirmed. of names the sweep and its owner. It is called whenever the coordinator reports such a sweep.
+// confirmed. ownership names the sweep and its owner. It is called whenever the coordinator reports such a sweep.
 func (a *App) ConfirmChange(ownership error) error {
 	if a.Yes {
 		return nil

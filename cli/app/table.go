@@ -11,7 +11,7 @@ import (
 // droppableColumns are the heads of the columns that are dropped if the terminal is too narrow, the last one first.
 var droppableColumns = []string{"CREATED", "CPUS", "MEMORY", "GPUS", "LABELS", "ID"}
 
-// PrintTable prints a table that fits the terminal, and omits empty columns. The optional columns are dropped after the cheap ones.
+// PrintTable prints a table that fits the terminal, and omits empty columns. The optional columns are dropped after droppableColumns.
 func (a *App) PrintTable(heads []string, rows [][]string, optional ...string) error {
 	columns := slices.DeleteFunc(tabular.Columns(heads, rows), func(c tabular.Column) bool {
 		return !slices.ContainsFunc(c.Cells, func(s string) bool { return s != "" })

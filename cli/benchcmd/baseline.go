@@ -19,7 +19,7 @@ type baselineLoops struct {
 	dir         string // for the output
 	n, parallel int    // processes of each run, and how many at a time
 	runs        int
-	// The loops: bare discards the output of the processes, logged keeps it in files. shell is
+	// The loops: bare discards the output of the processes, withLogFiles keeps it in files. shell is
 	// xargs, which discards the output, too; it is empty without xargs.
 	bare, withLogFiles, shell throughput
 }
@@ -94,7 +94,7 @@ func runWithLogFiles(cmd *exec.Cmd, name string) error {
 }
 
 // measureCalls calls start n times, from the given number of goroutines, and adds the calls and their
-// time to the tally.
+// time to t.
 func (t *throughput) measureCalls(n, parallel int, start func(i int) error) error {
 	var (
 		wg    sync.WaitGroup

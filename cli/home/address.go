@@ -11,7 +11,7 @@ import (
 	"swath/sweeps"
 )
 
-// The files of this file have one line each, an address, with which processes find each other.
+// These files of a home have one line each, such as an address, with which processes find each other.
 
 // addressFile has the address of the home's coordinator.
 func addressFile(dir string) string { return filepath.Join(dir, "coordinator.addr") }

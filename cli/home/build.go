@@ -38,6 +38,7 @@ func ThisBuild(version string) Build {
 
 // String names the build in messages.
 func (b Build) String() string {
+	// Compatibility: needed for releases up to ea8ae682.
 	if b.Version == "" {
 		return "an earlier release"
 	}

@@ -44,8 +44,8 @@ const (
 	ToReadHome                // like ToRead, and the home comes before the coordinator of a login with a token
 	ToChange                  // a coordinator must run
 	ToTidy                    // if none runs, a coordinator in this process changes the home's files, and starts no trials
-	ToAdd                     // like ToTidy, and the home is created if there is none
-	ToEnd                     // like ToTidy, for a given sweep of the home, which may be ended
+	ToAdd                     // like ToMaintain, and the home is created if there is none
+	ToEnd                     // like ToMaintain, for a given sweep of the home, which may be ended
 	ToWork                    // if none runs, the home's files are read: this process may then run the given sweep itself
 	ToRun                     // like ToChange, but if none runs, this process then starts one
 )

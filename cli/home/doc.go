@@ -1,4 +1,4 @@
-// Package home finds who works on a home: the directory in which swath keeps sweeps, results and logs. A command calls
+// Package home connects to the coordinator of a home: the directory in which swath keeps sweeps, results and logs. A command calls
 // [Route.Connect] and gets a [Client], whoever is behind it: a coordinator on another machine, the coordinator that
 // runs on the home, or the home's files, which this process then opens alone.
 //

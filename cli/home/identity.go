@@ -148,7 +148,7 @@ func (r Route) JoinWith(ctx context.Context, text string, role sweeps.Role, name
 	return addr, i, saveIdentity(file, i)
 }
 
-// DiscardToken invalidates the single-use token in HOST:PORT/TOKEN, which JoinWith leaves unused if the home is already a member.
+// DiscardToken invalidates the single-use token in HOST:PORT/TOKEN, which JoinWithToken leaves unused if the home is already a member.
 func (r Route) DiscardToken(ctx context.Context, text string) error {
 	addr, token, err := splitAddressAndToken(text)
 	if err != nil {

@@ -36,7 +36,7 @@ func (r Route) IsFirstUse() bool {
 	return r.Coordinator == "" && r.Login() == "" && !Exists(r.Home)
 }
 
-// TokenLogin is Login, but is empty after a login over SSH.
+// TokenLogin is LoginAddress, but is empty after a login over SSH.
 func (r Route) TokenLogin() string {
 	if login := r.Login(); !IsSSH(login) {
 		return login

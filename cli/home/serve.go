@@ -55,7 +55,7 @@ type Options struct {
 	ArtifactQuota   int64 // bytes of all artifacts; 0 to leave them on the workers, negative for the default
 }
 
-// Dashboard is a server of pages beside a coordinator.
+// Dashboard is the HTTP server that runs with a coordinator.
 type Dashboard interface {
 	// Listen opens the port.
 	Listen() error
@@ -267,13 +267,13 @@ func (s *Server) Wait(ctx context.Context) error {
 // Lost is closed when a process on another machine has taken the home, because this one was silent for too long.
 func (s *Server) Lost() <-chan struct{} { return s.stores.Lost() }
 
-// LostError says who has the home after Lost.
+// LostError says who has the home after LeaseLost.
 func (s *Server) LostError() error {
 	err := fmt.Errorf("%w: this process sent no heartbeat for %s, so another process took over the home %s", sweeps.ErrConflict, fileio.LeaseTimeout(), s.dir)
 	return errors.Join(err, fileio.Held(s.dir))
 }
 
-// Leave ends what the next coordinator of the home cannot take over from a process that was killed: the page, and messages on their way.
+// Leave ends what the next coordinator of the home cannot take over from a process that was killed: the dashboard, backups and pending notifications.
 func (s *Server) Leave() {
 	removeLine(addressFile(s.dir), s.Addr)
 	removeLine(runAddressFile(s.dir), s.Addr)

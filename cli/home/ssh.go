@@ -171,7 +171,7 @@ func (r Route) DialSSH(ctx context.Context, m Remote, service Service) (*Client,
 	return cl, nil
 }
 
-// dialSSHLogin returns a client of the coordinator at [Route.SSHLogin].
+// dialSSHLogin returns a client of the coordinator at [Route.SSHLoginAddress].
 func (r Route) dialSSHLogin(ctx context.Context, service Service) (*Client, error) {
 	m, err := r.Remote(r.SSHLogin())
 	if err != nil {
@@ -202,7 +202,7 @@ func (r Route) connectSSH(ctx context.Context, to Purpose, sweep []string) (*Cli
 		return nil, err
 	}
 	if inHome && c.findSweepID(ctx, r.Subject) == "" {
-		_, err := c.Workers(ctx) // find does not tell a missing sweep from a lost connection
+		_, err := c.Workers(ctx) // findSweepID does not tell a missing sweep from a lost connection
 		c.Close()
 		if err != nil {
 			return nil, err

@@ -94,7 +94,7 @@ func findSweepInBackup(s *stores, from, sweep string) (files.Saved, error) {
 	return nil, fmt.Errorf("%w: the backup %s has no sweep %q", sweeps.ErrNotFound, from, sweep)
 }
 
-// withMachineAndUser adds to an error who cannot read a backup, because its path may come from a user on another machine.
+// withMachineAndUser adds the host name and the account to an error about a backup, because its path may come from a user on another machine.
 func withMachineAndUser(err error) error {
 	return fmt.Errorf("%w (on the machine %s, as the user %s)", err, fileio.Machine(), UserName())
 }

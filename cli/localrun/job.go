@@ -86,7 +86,7 @@ func (a *Runner) RunJob(ctx context.Context, j *Job) error {
 var errHomeTaken = errors.New("another swath process took the home")
 
 // connectToRunningCoordinator returns a client of the coordinator that runs on the home; nil if none runs. If the job has begun on a
-// coordinator that is ending, running waits until it has ended.
+// coordinator that is ending, it waits until it has ended.
 func (a *Runner) connectToRunningCoordinator(ctx context.Context, j *Job) (*home.Client, error) {
 	for until := time.Now().Add(time.Minute); ; {
 		cl, err := a.Config.OnHome(ctx, home.ToRun)
@@ -355,7 +355,7 @@ func (a *Runner) reportUnfinishedSweeps(cl *home.Client, s *home.Server, id swee
 	}
 }
 
-// OnSweep applies ask to a sweep through its coordinator. If no coordinator runs on the home, this process applies it,
+// OnSweep applies request to a sweep through its coordinator. If no coordinator runs on the home, this process applies it,
 // and works on the sweep until it has ended.
 func (a *Runner) OnSweep(ctx context.Context, sweep string, asJSON bool, request func(context.Context, *home.Client) (*sweeps.SweepStatus, error)) error {
 	cl, err := a.Config.Connect(ctx, home.ToWork, sweep)

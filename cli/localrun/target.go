@@ -162,7 +162,7 @@ func (req Request) matchesName(name string) bool {
 	return sweepfile.IsNumberedName(name, req.Name) || sweepfile.IsNumberedName(name, sweeps.ASCIIName(req.Name))
 }
 
-// newSweepReason explains why a run does not resume a sweep; ways has the alternatives, as hint lines. It is done if no earlier sweep can be a
+// newSweepReason explains why a run does not resume a sweep; hints has the alternatives. It is final if no earlier sweep can be a
 // better reason.
 type newSweepReason struct {
 	text, hints   string

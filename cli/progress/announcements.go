@@ -11,7 +11,7 @@ import (
 )
 
 // printNewMessages prints where the objective is read from, the errors of trials and the sweep's warnings, when they are new. It must precede
-// learn, which consumes the ended trials.
+// consumeEndedTrials.
 func (r *reporter) printNewMessages(p *sweeps.Progress) {
 	if s := p.ReadFrom; s != nil && r.f.Spec.Trainer == "" { // a built-in trainer cannot be misread
 		r.printMetricSource(s)

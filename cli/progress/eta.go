@@ -22,7 +22,7 @@ type TrialTimes struct {
 	// valueCounts is, by metric, how many values a complete trial reports; 0 if the trials differ. It turns the values of a running
 	// trial into a fraction of its work.
 	valueCounts map[string]int64
-	curves      map[sweeps.AttemptRef]curveTiming // of running trials; see TimeCurves
+	curves      map[sweeps.AttemptRef]curveTiming // of running trials; see FetchCurveTimings
 }
 
 // add adds a trial that has ended.

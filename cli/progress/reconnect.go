@@ -17,7 +17,7 @@ import (
 // for a machine to reboot.
 const reconnectTimeout = 10 * time.Minute
 
-// Reconnect waits until a coordinator serves the sweep again, or the home directory shows that the sweep has ended. was
+// Reconnect waits until a coordinator serves the sweep again, or the home directory shows that the sweep has ended. previous
 // is the lost connection, which must stay open, and lost is its error. It does not wait for a coordinator that rejects the user.
 func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep string, lost error) (*home.Client, error) {
 	if previous.OverSSH() {

@@ -159,7 +159,7 @@ func (e *sweepOutcome) resultWarnings() sweeps.Warnings {
 	return Warnings(&e.SweepStatus).AtLeast(sweeps.LevelResults).Without(sweeps.WarnContinued).Without(sweeps.WarnBetterEarlier)
 }
 
-// firstWarningFix returns the remedy for the first doubt, which matters more than adding trials; empty for none.
+// firstWarningFix returns the remedy for the first of resultWarnings, which matters more than adding trials; empty for none.
 func (e *sweepOutcome) firstWarningFix() string {
 	for _, w := range e.resultWarnings() {
 		if strings.Contains(w.Fix, "\n") {

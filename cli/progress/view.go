@@ -63,9 +63,9 @@ type reporter struct {
 	f          *sweepfile.File
 	trialTimes TrialTimes
 	best       BestTrial
-	// refreshBest updates best before it is shown; nil until judge is called.
+	// refreshBest updates best before it is shown; nil until reloadBestTrial is called.
 	refreshBest func()
-	// fetchCurveTimings likewise updates pace before an estimate.
+	// fetchCurveTimings likewise updates trialTimes before an estimate.
 	fetchCurveTimings func(st *sweeps.SweepStatus, at time.Time)
 
 	// What has been printed, so that nothing is printed twice.
@@ -83,7 +83,7 @@ func (r *reporter) reloadBestTrial(ctx context.Context, cl *home.Client, id swee
 	r.errors.query = func(where string) []results.Row { return queryFailedRows(ctx, cl, id, where, r.a.Began) }
 }
 
-func (r *reporter) catchUp(context.Context, *home.Client, sweeps.SweepID) error { return nil } // judge has counted them
+func (r *reporter) catchUp(context.Context, *home.Client, sweeps.SweepID) error { return nil } // reloadBestTrial has counted them
 
 func (r *reporter) showWaitReasons(wait sweeps.Wait) {
 	heading := "no trial can start"
@@ -96,7 +96,6 @@ func (r *reporter) showWaitReasons(wait sweeps.Wait) {
 	}
 }
 
-// bestSoFar returns the best trial.
 func (r *reporter) bestSoFar() *BestTrial {
 	if r.refreshBest != nil {
 		r.refreshBest()

@@ -91,7 +91,7 @@ func sweepsMatching(ctx context.Context, cl *home.Client, pattern string) (found
 	return found, nil
 }
 
-// ForEachSweep calls do for each named sweep. It skips sweeps that only match a pattern if concerns returns false for
+// ForEachSweep calls do for each named sweep. It skips sweeps that only match a pattern if appliesTo returns false for
 // their state.
 func (a *Runner) ForEachSweep(ctx context.Context, names []string, appliesTo func(sweeps.SweepState) bool, do func(sweep string) error) error {
 	for _, name := range names {
@@ -147,7 +147,7 @@ func (s *SweepSet) Question(q results.Question, show string) wire.Question {
 	return out
 }
 
-// HasAtMost reports whether a query returns no more than most trials. A limit of 0 means all trials.
+// HasAtMost reports whether a query returns no more than maxTrials trials. A limit of 0 means all trials.
 func (s *SweepSet) HasAtMost(limit, maxTrials int) bool {
 	begun := int64(0)
 	for _, st := range s.Sweeps {
@@ -195,7 +195,7 @@ func (a *Runner) Ask(ctx context.Context, cl *home.Client, sweep string, q resul
 	return st, found, err
 }
 
-// AskSweep is [Runner.Ask] for a caller that has the sweep's status, for which the coordinator would run all its checks again.
+// AskSweep is [Runner.Query] for a caller that has the sweep's status, for which the coordinator would run all its checks again.
 func (a *Runner) AskSweep(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, q results.Question, x, metric string) (*results.Answer, error) {
 	file, err := spec.Parse(st.Source, st.File)
 	if err != nil {
@@ -234,7 +234,7 @@ func (a *Runner) AskSweep(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 	return found, err
 }
 
-// AskAbout is like [Runner.Ask] for a metric that a user has named: a listed one, an unlisted one, or a value such as loss.at(best).
+// AskAbout is like [Runner.Query] for a metric that a user has named: a listed one, an unlisted one, or a value such as loss.at(best).
 // An unknown metric is no error; it is missing from the answer's fields.
 func (a *Runner) AskAbout(ctx context.Context, cl *home.Client, sweep string, q results.Question, x, metric string) (*sweeps.SweepStatus, *results.Answer, error) {
 	if results.IsView(metric) {

@@ -14,7 +14,7 @@ import (
 // series.
 const MaxSparklines = 50
 
-// RowWriter prints trials as they arrive. Set Answer and Curve before the first row.
+// RowWriter prints trials as they arrive. Set Summary and Curve before the first row.
 type RowWriter struct {
 	*batchWriter
 	runner  *Runner

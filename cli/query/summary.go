@@ -53,6 +53,7 @@ func SelectedValues(ctx context.Context, cl *home.Client, id sweeps.SweepID) fun
 			}
 			return true
 		})
+		// Compatibility: needed for releases up to ea8ae682.
 		if errors.Is(err, sweeps.ErrNotFound) { // the coordinator is of an earlier version
 			return nil
 		}

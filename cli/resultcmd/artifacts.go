@@ -205,6 +205,7 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 		}
 		existing, err := root.Stat(to)
 		switch {
+		// Compatibility: needed for releases up to 1d76eb96.
 		case err == nil && isSameFile(source, existing):
 			// An earlier release fetched it as a hard link. Replacing that with a copy loses nothing.
 		case err == nil && existing.Size() == x.Size && existing.ModTime().Equal(x.Saved):
@@ -315,6 +316,7 @@ func fetchArtifact(ctx context.Context, cl *home.Client, x sweeps.Artifact, sour
 		return console.WithoutPath(err)
 	}
 	part := to + ".part"
+	// Compatibility: needed for releases up to 1d76eb96.
 	_ = root.Remove(part) // an interrupted command of an earlier release may have left a hard link to the stored file
 	f, err := root.Create(part)
 	if err != nil {

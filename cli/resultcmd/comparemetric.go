@@ -49,6 +49,7 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 		case !st.State.Terminal():
 			a.Warn("sweep %s has not ended, so the comparison may change", st.Name)
 		}
+		// Compatibility: needed for releases up to 59b84696.
 		summary.Catalog, _ = cl.Catalog(ctx, st.ID) // an older coordinator has none
 		if err := summary.AddOthers(query.SelectedValues(ctx, cl, st.ID)); err != nil {
 			return err

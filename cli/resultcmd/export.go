@@ -187,6 +187,7 @@ func (a *commands) annotationsOf(ctx context.Context, cl *home.Client, set *quer
 			return true
 		})
 	})
+	// Compatibility: needed for releases up to 91d8aa0.
 	if errors.Is(err, sweeps.ErrInvalid) { // coordinators of an earlier version know no tags
 		err = nil
 	}
@@ -204,7 +205,6 @@ func (a *commands) throttle(fn func(export.Count)) func(export.Count) {
 	}
 }
 
-// exportSource is a sweep for an export.
 func (a *commands) exportSource(ctx context.Context, cl *home.Client, sweep string, allMetrics bool) (*export.Source, error) {
 	st, err := cl.Sweep(ctx, sweep)
 	if err != nil {

@@ -139,6 +139,7 @@ func (a *commands) collectReportData(ctx context.Context, cl *home.Client, name,
 		return s, err
 	}
 	s.Records, s.Selected = trialRecordReader(ctx, cl, st), query.SelectedValues(ctx, cl, st.ID)
+	// Compatibility: needed for releases up to 59b84696.
 	s.Catalog, _ = cl.Catalog(ctx, st.ID) // an older coordinator has none
 	if best, err := cl.FindTrials(ctx, string(st.ID)+"/"+sweeps.BestTrial); err == nil && where == "" {
 		s.Model = progress.DescribeModel(ctx, cl, st, file, best[0], command.Quoted(st.Name+"/"+sweeps.BestTrial))
@@ -228,7 +229,6 @@ func matchingArtifacts(ctx context.Context, cl *home.Client, st *sweeps.SweepSta
 	return list, nil
 }
 
-// artifactReader reads artifacts.
 func artifactReader(ctx context.Context, cl *home.Client) func(figures.File) ([]byte, error) {
 	return func(f figures.File) ([]byte, error) {
 		var b bytes.Buffer

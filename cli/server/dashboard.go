@@ -49,7 +49,7 @@ type Dashboard struct {
 	listener  net.Listener      // since Listen
 	publicURL *url.URL          // since Listen; nil without a reverse proxy
 	idleHome  web.Idle          // nil if a coordinator runs in this process
-	url       string            // since build, like the fields below
+	url       string            // since buildServers, like the fields below
 	authority *access.Authority // nil if there are none
 	server    *web.Server
 	http      *http.Server

@@ -41,7 +41,7 @@ type workerRequest struct {
 	CoordinatorID string         `json:"coordinator_id,omitempty"` // of its home; empty if unknown
 	Server        *home.Greeting `json:"server,omitempty"`         // set if the coordinator is that of --on
 
-	// Owner identifies this machine in a remote home, and Listed all machines that may use it.
+	// Owner identifies this machine in a remote home, and ListedOwners all machines that may use it.
 	Owner  string   `json:"owner,omitempty"`
 	Listed []string `json:"listed,omitempty"`
 }
@@ -59,6 +59,7 @@ type workerReply struct {
 }
 
 // plainTextReply is the format of the reply that released versions print and expect.
+// Compatibility: needed for releases up to 1d76eb96.
 const plainTextReply = "worker %s ready: %d slots for the coordinator"
 
 // parseWorkerReply finds the reply in the output of a host, where a shell's start-up files may have printed lines, too.
@@ -268,6 +269,7 @@ func localWorkerProcess(dir, key string) (launch.Background, error) {
 	if key != "" {
 		return launch.Background{Dir: filepath.Join(dir, "on", filepath.Base(key)), Name: "worker"}, nil
 	}
+	// Compatibility: needed for releases up to 91d8aa0.
 	earlier := launch.Background{Dir: dir, Name: "worker"}
 	_, ok, err := earlier.Running()
 	if elsewhere := (*launch.ElsewhereError)(nil); err != nil && !errors.As(err, &elsewhere) {

@@ -136,6 +136,7 @@ func (s *upSession) sendWorkerRequest(ctx context.Context, h hostRecord, p launc
 		return workerReply{}, err
 	}
 	reply, released, err := parseWorkerReply(out)
+	// Compatibility: needed for releases up to 1d76eb96.
 	if released && exitsWhenIdle(h.Args) {
 		reply.Problems = append(reply.Problems, p.File+" is an older version of swath, so its worker is restarted after --idle-exit")
 	}

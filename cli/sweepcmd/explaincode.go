@@ -34,7 +34,7 @@ type restoredCode struct {
 	Path    string   `json:"path"` // that working directory
 	Files   []string `json:"files"`
 	Missing []string `json:"missing"`
-	Changed []string `json:"changed"` // those of Missing that the project no longer has as they were
+	Changed []string `json:"changed"` // those of MissingFiles that the project no longer has as they were
 	Command string   `json:"command"`
 }
 
@@ -103,6 +103,7 @@ func (a *commands) reportUnrestoredFiles(out restoredCode, text sweeps.SourceTex
 		a.Warn("these files are not stored, and the project no longer has them as they were: %s", plural.List(out.Changed))
 	}
 	switch {
+	// Compatibility: needed for releases up to 59b84696.
 	case run.Files == nil:
 		a.Warn("an older version of swath ran this trial, so files outside its code version may be missing or differ")
 	case sweeps.CodeEdited(run.Code):
@@ -117,6 +118,7 @@ func writeCode(root string, text sweeps.SourceText, project string, outputs swee
 	out = restoredCode{Path: filepath.Join(root, text.Dir), Files: []string{}, Missing: []string{}, Changed: []string{}}
 	_, noProject := os.Stat(project)
 	for _, f := range text.Files {
+		// Compatibility: needed for releases up to 59b84696.
 		if f.Omitted || chunk.Digest([]byte(f.Text)) != f.Digest { // released versions stored only valid UTF-8
 			out.Missing = append(out.Missing, f.Path)
 			if noProject == nil && hasChanged(filepath.Join(project, f.Path), f) {

@@ -118,7 +118,7 @@ type extendEvent struct {
 	Added int64             `json:"added"` // with --settle, the trials of the first round
 }
 
-// extendSweep runs a request that adds trials to a sweep. The request writes its messages to told.
+// extendSweep runs a request that adds trials to a sweep. The request writes its messages to out.
 func (a *commands) extendSweep(ctx context.Context, sweep string,
 	request func(ctx context.Context, cl *home.Client, out io.Writer, before *sweeps.SweepStatus) (*sweeps.SweepStatus, error),
 ) error {
@@ -157,6 +157,7 @@ func (a *commands) addSeedsUntilSettled(ctx context.Context, args []string, opt 
 		switch {
 		case err != nil:
 			return nil, err
+			// Compatibility: needed for releases up to 6eb4e9f4.
 		case f.Spec.Settle == nil: // a released coordinator ignores the request
 			return nil, errors.New("the coordinator does not support --settle\nhint: upgrade it")
 		case st.State.Terminal():

@@ -14,7 +14,7 @@ func (a *commands) printResult(object any, format string, args ...any) error {
 		return a.PrintJSON(object)
 	}
 	width, _ := console.TerminalWidth(a.Stdout)
-	_, err := fmt.Fprintln(a.Stdout, console.Wrap(fmt.Sprintf(format, args...), width)) // unlike Say, it reports a failed write
+	_, err := fmt.Fprintln(a.Stdout, console.Wrap(fmt.Sprintf(format, args...), width)) // unlike PrintWrapped, it reports a failed write
 	return err
 }
 

@@ -212,7 +212,7 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 	return st, err
 }
 
-// matchingTrialIndices returns the indices of the trials that match an expression, and for which may is true.
+// matchingTrialIndices returns the indices of the trials that match an expression, and for which include is true.
 func (a *commands) matchingTrialIndices(ctx context.Context, cl *home.Client, sweep, where string, include func(results.Row) bool) ([]int64, error) {
 	_, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: where}, "", "")
 	if err != nil {

@@ -186,8 +186,8 @@ func describeConstraintViolations(ctx context.Context, cl *home.Client, st *swee
 	return d.Limited()
 }
 
-// printStatus prints the status of a sweep. left estimates the remaining time, best is the best trial, answer is the summary, and over counts the
-// trials that violate metric constraints. act is the latest audit log entry. why explains what the next trial waits for, if no trial runs.
+// printStatus prints the status of a sweep. timeLeft is an estimate, and violations counts the trials that violate metric
+// constraints. lastAction is the latest audit log entry. why explains what the next trial waits for, if no trial runs.
 // failures are the errors of failed trials.
 func (a *commands) printStatus(
 	st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, timeLeft string, best *progress.BestTrial, summary *analysis.Conclusion, violations, lastAction string,
@@ -390,7 +390,6 @@ func (a *commands) sparklines(ctx context.Context, cl *home.Client, st *sweeps.S
 	return curves
 }
 
-// formatParams formats all parameters.
 func formatParams(p sweeps.Params) string {
 	var names []string
 	for _, l := range p.Leaves() {

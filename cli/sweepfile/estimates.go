@@ -79,7 +79,7 @@ func (f *File) epochs(p sweeps.Params) float64 {
 	return 0
 }
 
-// numericDefault returns the number that a parameter is unless it is given; nil if the trainer or the program has none.
+// numericDefault returns the default value of a parameter; nil if the trainer or the program has none.
 func (f *File) numericDefault(name string) any {
 	if t, ok := builtin.Lookup(f.Spec.Trainer); ok {
 		for _, p := range t.Params {

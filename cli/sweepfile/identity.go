@@ -20,7 +20,7 @@ func SameDirectory(a, b string) bool {
 	return a == b || (errX == nil && errY == nil && os.SameFile(x, y))
 }
 
-// IsNumberedName reports whether name equals of, with or without a numeric suffix.
+// IsNumberedName reports whether name equals base, with or without a numeric suffix.
 func IsNumberedName(name, base string) bool {
 	number, hasPrefix := strings.CutPrefix(name, base+"-")
 	return name == base || (hasPrefix && strings.Trim(number, "0123456789") == "")
@@ -39,12 +39,13 @@ func (f *File) hasProgramOf(sw *sweeps.Sweep) bool {
 }
 
 // ChangedSince describes what has changed since the sweep's trials ran: the program or the data. It returns "" if
-// nothing has changed, or if an earlier release did not record it. It asks for the same comparison as [Loader.NoteChanges].
+// nothing has changed, or if an earlier release did not record it. It asks for the same comparison as [Loader.ReportFileChanges].
 // cl may be nil.
 func (f *File) ChangedSince(ctx context.Context, cl *home.Client, sw *sweeps.Sweep) string {
 	// Without records of its attempts, as from an older release, a sweep can only be compared as it was submitted.
 	hasOtherCode, mayHaveOtherData := !f.hasProgramOf(sw), true
 	if cl != nil && sw.Finished > sw.Reused {
+		// Compatibility: needed for releases up to 59b84696.
 		record, _ := cl.SourceText(ctx, sw.ID) // an older coordinator has none
 		if differences, err := cl.CompareCode(ctx, sw.ID, f.sourceText()); err == nil && record.ID != "" {
 			// A sweep that already runs the edited program resumes, and its results name the old trials.
@@ -55,6 +56,7 @@ func (f *File) ChangedSince(ctx context.Context, cl *home.Client, sw *sweeps.Swe
 	if hasOtherCode {
 		return "ran another version of the program"
 	}
+	// Compatibility: needed for releases up to 59b84696.
 	if sw.Code.Config == sweeps.ConfigDefault && f.legacyDefaultConfig() != "" {
 		return "trained with " + f.legacyDefaultConfig() + " instead of the config file in the command, by a fault of an older swath"
 	}

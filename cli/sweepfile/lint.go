@@ -21,7 +21,7 @@ import (
 // This file finds mistakes that show only if the sweep file is compared with the program that it runs. They are warnings, because the source of a
 // program does not tell all.
 
-// lintWarning is a warning about a sweep file. It is grave if trials would fail, or be alike.
+// lintWarning is a warning about a sweep file. It is severe if trials would fail, or be identical.
 type lintWarning struct {
 	*spec.FileError
 	isSevere bool

@@ -348,7 +348,6 @@ func (f *File) checkProgram() error {
 	return nil
 }
 
-// isOnPath reports whether a program is on the PATH.
 func isOnPath(name string) bool {
 	_, err := exec.LookPath(name)
 	return err == nil && filepath.Base(name) == name

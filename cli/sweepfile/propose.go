@@ -173,7 +173,7 @@ func outputDirAssignments(options []command.Declared) (given []string) {
 	return given
 }
 
-// trainingSwitchAssignments returns the values with which a program does what a sweep is for, if it otherwise does nothing.
+// trainingSwitchAssignments returns the values for the switches without which a program does nothing.
 func trainingSwitchAssignments(options []command.Declared) (given []string) {
 	for _, o := range options {
 		if o.Begins() {
@@ -186,7 +186,7 @@ func trainingSwitchAssignments(options []command.Declared) (given []string) {
 // programEdit is a change of a program that does not read the parameters of a sweep. The zero value changes nothing.
 type programEdit struct {
 	program          string
-	backupPath       string // where the text from before the change stays
+	backupPath       string
 	unreadParams     []string
 	advice           string   // what the user can do
 	diffLines        []string // what changes, as diff shows it; none if only the user can make the change

@@ -100,6 +100,7 @@ func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 		a.Note("%s: workers get the project's files as they are now", st.Name)
 	}
 	switch ignored := len(now.Data) < len(e.Data) || hasUnsentData(now.Sweep); {
+	// Compatibility: needed for releases up to ea8ae682.
 	case ignored:
 		a.Warn("other machines cannot get the data of %s, because the coordinator is older than this swath\nhint: upgrade the coordinator", st.Name)
 	case unsent:

@@ -22,7 +22,7 @@ import (
 const maxSnapshotSize = 256 << 20
 
 // sendCode uploads the program's directory to the coordinator for workers that do not have it, and returns its
-// description. If away is false, only this machine runs trials, so a copy is needed only if the sweep file requests a
+// description. If mayRunRemotely is false, only this machine runs trials, so a copy is needed only if the sweep file requests a
 // snapshot. Without such a request, a directory that cannot be copied is only reported, because the workers may have
 // it.
 func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, mayRunRemotely bool) (sweeps.Code, error) {

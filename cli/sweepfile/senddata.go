@@ -70,7 +70,7 @@ func (d DataDir) Summary() string {
 	return fmt.Sprintf("data in %q: %s, %s", d.Path, files, bytesize.Format(d.Data.Size))
 }
 
-// sendData uploads the data that the coordinator is missing, and returns its description. If away is false, only this
+// sendData uploads the data that the coordinator is missing, and returns its description. If mayRunRemotely is false, only this
 // machine runs trials, and they use the data in place.
 func (a *Loader) sendData(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, mayRunRemotely bool) (list []sweeps.Data, err error) {
 	dirs, err := f.ScanData()
@@ -131,6 +131,7 @@ func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps
 			found, err = cl.FindData(ctx, id, d.Data)
 			return err
 		})
+		// Compatibility: needed for releases up to 72a3007f.
 		if err == nil && d.Parts != nil && !found.Programs {
 			err = fmt.Errorf("%w: the coordinator is older than this swath\nhint: upgrade the coordinator", errors.ErrUnsupported)
 		}
@@ -177,7 +178,7 @@ func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps
 	}
 }
 
-// patience is how long an upload waits for a coordinator that cannot be reached.
+// uploadRetryTimeout is how long an upload waits for a coordinator that cannot be reached.
 const uploadRetryTimeout = time.Minute
 
 // retryWhileUnavailable repeats a call while the coordinator cannot be reached, for a while.
@@ -194,7 +195,7 @@ func (a *Loader) retryWhileUnavailable(ctx context.Context, call func() error) e
 	}
 }
 
-// countingReader tells how much of it is read.
+// countingReader reports the size of each read.
 type countingReader struct {
 	io.ReaderAt
 	onRead func(bytes int64)
@@ -206,7 +207,7 @@ func (c countingReader) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// progressMeter shows the progress of what takes longer than a moment.
+// progressMeter shows the progress of a read or an upload that takes more than a second.
 type progressMeter struct {
 	total    int64
 	done     atomic.Int64

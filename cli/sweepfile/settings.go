@@ -23,7 +23,7 @@ func (f *File) planDelivery(params sweeps.Params) (*code.Delivery, error) {
 	return f.planDeliveryAsNamed(f.withSeedName(params))
 }
 
-// planDeliveryAsNamed is deliver for parameters whose seed keeps its name.
+// planDeliveryAsNamed is planDelivery for parameters whose seed keeps its name.
 func (f *File) planDeliveryAsNamed(params sweeps.Params) (*code.Delivery, error) {
 	task, rule := f.Spec.Task(), sweeps.ConfigExact
 	if f.isRecorded {
@@ -93,6 +93,7 @@ func (f *File) configRule() sweeps.ConfigRule {
 }
 
 // legacyDefaultConfig returns the config file with which released versions train in place of the one that the command names; empty for none.
+// Compatibility: needed for releases up to 59b84696.
 func (f *File) legacyDefaultConfig() string {
 	if f.Spec.Command == nil {
 		return ""

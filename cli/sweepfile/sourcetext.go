@@ -73,6 +73,7 @@ func ProgramOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, fil
 }
 
 // WithoutSecrets omits the text that a released version has stored although it may be secret, judged by the project as it is today.
+// Compatibility: needed for releases up to 59b84696.
 func WithoutSecrets(text sweeps.SourceText, workDir string) sweeps.SourceText {
 	if text.ID != "" {
 		return text

@@ -39,6 +39,7 @@ func (a *Loader) Submit(ctx context.Context, cl *home.Client, f *File, s Submiss
 	if note := f.RenamedNote(); note != "" {
 		a.Note("%s", note)
 	}
+	// Compatibility: needed for releases up to 59b84696.
 	if wrong := f.legacyDefaultConfig(); wrong != "" {
 		if err := cl.Require(ctx, []sweeps.Feature{sweeps.FeatureSettings}); errors.Is(err, sweeps.ErrConflict) {
 			return nil, f.Spec.ErrorAt("command", "the coordinator is older than this swath, and would train with %s instead of the config file in the command\n"+
