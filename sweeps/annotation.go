@@ -38,17 +38,15 @@ const (
 // between them. They have no slash, so that they differ from the names of trials.
 func (c AnnotationChange) Check() error {
 	for _, tag := range append(slices.Clone(c.Add), c.Remove...) {
-		odd := func(r rune) bool {
-			return r == utf8.RuneError || !unicode.In(r, unicode.Letter, unicode.Mark, unicode.Number) && !strings.ContainsRune("-_.:", r)
-		}
-		if tag == "" || strings.ContainsFunc(tag, odd) || utf8.RuneCountInString(tag) > mostTag {
+		if tag == "" || strings.ContainsFunc(tag, isInvalidInTag) || utf8.RuneCountInString(tag) > mostTag {
 			return fmt.Errorf("%w: invalid tag %q; hint: use at most %d letters, digits and the characters -_.:", ErrInvalid, tag, mostTag)
 		}
 	}
 	if c.Note != nil && (len(*c.Note) > mostNote || !utf8.ValidString(*c.Note)) {
 		return fmt.Errorf("%w: the note has %d bytes, but must be UTF-8 text of at most %d bytes", ErrInvalid, len(*c.Note), mostNote)
 	}
-	if len(c.Indices) == 0 || len(c.Add)+len(c.Remove) == 0 && c.Note == nil {
+	changesNothing := len(c.Add)+len(c.Remove) == 0 && c.Note == nil
+	if len(c.Indices) == 0 || changesNothing {
 		return fmt.Errorf("%w: specify trials, and tags or a note for them", ErrInvalid)
 	}
 	return nil
@@ -85,4 +83,9 @@ func (c AnnotationChange) String() string {
 		trials = fmt.Sprintf("%d trials", len(c.Indices))
 	}
 	return trials + ": " + strings.Join(parts, "; ")
+}
+
+func isInvalidInTag(r rune) bool {
+	isAllowed := unicode.In(r, unicode.Letter, unicode.Mark, unicode.Number) || strings.ContainsRune("-_.:", r)
+	return r == utf8.RuneError || !isAllowed
 }

@@ -276,7 +276,8 @@ func (h *fileHistory) changedSince(s CodeState) changedFiles {
 			continue // the file is newer, so the attempt cannot have used it
 		}
 		end := h.original(cmp.Or(own[file].After, start))
-		switch h.newest[file] = cmp.Or(h.newest[file], end); {
+		h.newest[file] = cmp.Or(h.newest[file], end)
+		switch {
 		case start == end && end == h.newest[file]:
 		case h.isData[file]:
 			changed.data = append(changed.data, file)

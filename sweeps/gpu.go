@@ -89,7 +89,7 @@ func (r Resources) ShareOf(g GPU) GPUShare {
 
 // In reports whether the share still fits on the device when used is taken already.
 func (s GPUShare) In(g GPU, used GPUShare, needs Resources) bool {
-	if needs.GPUMemory > g.Memory || g.Alone && needs.GPUCount() > 1 {
+	if needs.GPUMemory > g.Memory || (g.Alone && needs.GPUCount() > 1) {
 		return false // also if the device's memory is not known
 	}
 	return used.Part+s.Part <= WholeGPU && used.Memory+s.Memory <= g.Memory
@@ -146,7 +146,8 @@ func (w Worker) Lacks(needs Resources) (asked, has string) {
 
 // Admits reports whether other programs leave room on the device for a trial, beside the shares that are in use.
 func (g GPU) Admits(needs Resources, used GPUShare) bool {
-	return g.Busy == "" || needs.GPUMemory > 0 && used.Memory+needs.GPUMemory <= g.Left
+	fitsFreeMemory := needs.GPUMemory > 0 && used.Memory+needs.GPUMemory <= g.Left
+	return g.Busy == "" || fitsFreeMemory
 }
 
 // UnusedGPU is the hint for a trial whose assigned GPU was idle and empty in every sample.

@@ -75,7 +75,10 @@ func IsSpeed(metric string) bool {
 	isSpeed := func(word string) bool { return slices.Contains(speedWords, word) }
 	words := wordsOf(metric)
 	last := words[len(words)-1]
-	return strings.HasSuffix(metric, "/s") || isSpeed(last) || slices.ContainsFunc(words, isSpeed) && InferGoal(metric) == ""
+	if strings.HasSuffix(metric, "/s") || isSpeed(last) {
+		return true
+	}
+	return slices.ContainsFunc(words, isSpeed) && InferGoal(metric) == ""
 }
 
 // IsTestScore reports whether a metric's name is that of a score on the test data.

@@ -108,7 +108,7 @@ const ConfigPrefix = "config."
 func ShortName(name string, names []string) string {
 	for at := strings.LastIndexByte(name, '.'); at > 0; at = strings.LastIndexByte(name[:at], '.') {
 		end := name[at+1:]
-		isIndex := end == "" || '0' <= end[0] && end[0] <= '9'
+		isIndex := end == "" || ('0' <= end[0] && end[0] <= '9')
 		if !isIndex && FullName(end, names) == name {
 			return end
 		}
@@ -121,7 +121,8 @@ func FullName(short string, names []string) string {
 	full := short
 	for _, name := range names {
 		matches := strings.HasSuffix(name, "."+short)
-		if name == short || matches && full != short && full != name {
+		isAmbiguous := matches && full != short && full != name
+		if name == short || isAmbiguous {
 			return short
 		}
 		if matches {

@@ -182,7 +182,8 @@ const maxCodes = 8
 // sweep.
 func (s *Sweep) NoteCode(code string) bool {
 	submitted := SameCode(s.Code.Version, code) // then the files that parameters name make no difference
-	if code == "" || len(s.Codes) >= maxCodes || slices.ContainsFunc(s.Codes, func(ran string) bool { return ran == code || submitted && SameCode(ran, code) }) {
+	isEquivalent := func(ran string) bool { return ran == code || (submitted && SameCode(ran, code)) }
+	if code == "" || len(s.Codes) >= maxCodes || slices.ContainsFunc(s.Codes, isEquivalent) {
 		return false
 	}
 	s.Codes = append(s.Codes[:len(s.Codes):len(s.Codes)], code)

@@ -16,8 +16,9 @@ type ResultRule struct {
 
 // Equal reports whether two rules give the same summaries for all series.
 func (r ResultRule) Equal(other ResultRule) bool {
+	goalsMatter := len(r.Limits) > 0 || max(len(r.Goals), len(other.Goals)) > 1
 	return maps.Equal(r.Countings, other.Countings) && slices.Equal(r.Limits, other.Limits) &&
-		(slices.Equal(r.Goals, other.Goals) || len(r.Limits) == 0 && max(len(r.Goals), len(other.Goals)) < 2)
+		(slices.Equal(r.Goals, other.Goals) || !goalsMatter)
 }
 
 // Apply changes the summaries of an ended attempt so that the best value of each objective is its result:

@@ -26,6 +26,7 @@ func (t *Trial) ResumePoint() int {
 // IsNewest reports whether none of the trial's usable checkpoints is newer than one that an attempt saved at a step.
 func (t *Trial) IsNewest(attempt int, step int64) bool {
 	return !slices.ContainsFunc(t.Checkpoints, func(c Checkpoint) bool {
-		return !c.Failed && (c.Attempt > attempt || c.Attempt == attempt && c.Step > step)
+		isNewer := c.Attempt > attempt || (c.Attempt == attempt && c.Step > step)
+		return !c.Failed && isNewer
 	})
 }

@@ -159,7 +159,9 @@ func DifferentFiles(a, b SourceText) (pairs [][2]SourceFile) {
 		f := cmp.Or(pair[1], pair[0])
 		counts := f.Role != FileOfSnapshot || f.Tracked
 		if pair[0].Path != pair[1].Path {
-			counts = f.InVersion() && !SameCode(a.Version, b.Version) || areComplete && f.Tracked && f.Role == FileOfProject
+			changesVersion := f.InVersion() && !SameCode(a.Version, b.Version)
+			isTrackedSource := areComplete && f.Tracked && f.Role == FileOfProject
+			counts = changesVersion || isTrackedSource
 		}
 		if counts && pair[0].Digest != pair[1].Digest && pair[0].Digest != DigestOutput && pair[1].Digest != DigestOutput {
 			pairs = append(pairs, pair)

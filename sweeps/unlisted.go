@@ -50,7 +50,8 @@ func ThinEvenly(points []Point, step int64) (kept []Point) {
 	}
 	const parts = MaxUnlistedPoints - 4
 	for i, p := range points {
-		if i == 0 || selected-1 <= i && i <= selected+1 || i == n-1 || i*parts/n != (i-1)*parts/n {
+		isNearSelected := selected-1 <= i && i <= selected+1
+		if i == 0 || isNearSelected || i == n-1 || i*parts/n != (i-1)*parts/n {
 			kept = append(kept, p)
 		}
 	}

@@ -72,7 +72,9 @@ func (l *Warnings) Add(w Warning) bool {
 			continue
 		}
 		same := other.Problem == w.Problem
-		if w.Trial == WholeSweep && same || w.Trial != WholeSweep && other.concerns(w.Trial) {
+		repeatsSweepWarning := w.Trial == WholeSweep && same
+		repeatsTrialWarning := w.Trial != WholeSweep && other.concerns(w.Trial)
+		if repeatsSweepWarning || repeatsTrialWarning {
 			return false
 		}
 		alike++

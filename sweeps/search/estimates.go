@@ -106,7 +106,7 @@ func (h History) NextEstimate(s Space, groups [][]Result, most int) Point {
 	var best [][]Point
 	for _, group := range groups {
 		list := s.bestFirst(slices.DeleteFunc(s.merged(group), func(r Result) bool {
-			return !usable(r.Value) || h.Excluded != nil && h.Excluded(r.Point)
+			return !usable(r.Value) || (h.Excluded != nil && h.Excluded(r.Point))
 		}))
 		best = append(best, list[:(len(list)+1)/2])
 	}

@@ -48,7 +48,9 @@ func split(front [][]float64, reference []float64) *region {
 		}
 		slices.Sort(edges)
 		edges = slices.Compact(edges)
-		g.edges, g.below, whole[k][1] = append(g.edges, edges), append(g.below, make([]float64, len(edges))), len(edges)-1
+		g.edges = append(g.edges, edges)
+		g.below = append(g.below, make([]float64, len(edges)))
+		whole[k][1] = len(edges) - 1
 	}
 	g.boxes = []box{whole}
 	corner := make([]int, len(reference))

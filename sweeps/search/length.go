@@ -76,5 +76,6 @@ func (p *Pruner) AtEnd(trial int64) bool {
 	}
 	// Scripts with their own early stopping end after any number of values. If all of these lengths counted, no trial could be stopped.
 	complete, n := p.lengths.complete, t.reported
-	return t.result || complete[n] && !(complete[n-1] && complete[n+1])
+	isUsualLength := complete[n] && !(complete[n-1] && complete[n+1])
+	return t.result || isUsualLength
 }

@@ -200,7 +200,7 @@ func (p *Pruner) take(t *training, point sweeps.Point) bool {
 		*t = training{Entrant: t.Entrant, index: t.index, sides: t.sides, seeds: t.seeds, decided: t.decided}
 	}
 	t.result = point.Result
-	if t.result || t.reported > 0 && Repeats(point, t.last) {
+	if t.result || (t.reported > 0 && Repeats(point, t.last)) {
 		return false
 	}
 	if t.reported > 0 && !p.counts && BeginsCurve(point, t.last) {

@@ -295,7 +295,7 @@ func (s Space) key(p Point) string {
 }
 
 func (c closed) has(p Point) bool {
-	return c.tried[c.space.key(p)] || c.excluded != nil && c.excluded(p)
+	return c.tried[c.space.key(p)] || (c.excluded != nil && c.excluded(p))
 }
 
 // drawn is how many random points are drawn before the space counts as closed. Then a finite space of at most

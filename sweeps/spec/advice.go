@@ -58,7 +58,7 @@ func (a Advice) FollowedBy(source []byte) (followed, byParameters bool) {
 	}
 	file := topLevel(source)
 	if slices.ContainsFunc(a.keys, func(e entry) bool {
-		return sameNode(file[e.key], e.value) || e.key != "command" && includes(file[e.key], e.value)
+		return sameNode(file[e.key], e.value) || (e.key != "command" && includes(file[e.key], e.value))
 	}) {
 		return true, false
 	}
@@ -75,7 +75,8 @@ func includes(whole, part *yaml.Node) bool {
 	if whole == nil {
 		return false
 	}
-	switch whole, part = resolve(whole), resolve(part); {
+	whole, part = resolve(whole), resolve(part)
+	switch {
 	case isMapping(whole) && isMapping(part):
 		names, wanted := members(part)
 		_, have := members(whole)

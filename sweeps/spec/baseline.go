@@ -34,7 +34,9 @@ func (s *Spec) IsBaseline(params sweeps.Params) bool {
 			continue
 		}
 		v, has := params.Get(p.name())
-		if has && (!isGiven || !same(sweeps.Whole(v), sweeps.Whole(want))) || !has && isGiven && p.when == nil {
+		hasOtherValue := has && (!isGiven || !same(sweeps.Whole(v), sweeps.Whole(want)))
+		lacksValue := !has && isGiven && p.when == nil
+		if hasOtherValue || lacksValue {
 			return false
 		}
 	}
@@ -83,7 +85,7 @@ func (d *decoder) baseline(s *Spec, n *yaml.Node) {
 	}
 	for _, p := range s.Space.params {
 		_, isGiven := b.given[p.name()]
-		if isGiven || p.couples != nil || p.dist == Constant || p.dist == Derived && p.row == nil || s.variesInBaseline(p) {
+		if isGiven || p.couples != nil || p.dist == Constant || p.isComputed() || s.variesInBaseline(p) {
 			continue
 		}
 		b.omitted = append(b.omitted, p.name())
@@ -155,8 +157,9 @@ func (s *Spec) baselinePlan() (*Plan, error) {
 	for i, original := range s.Space.params {
 		p := *original
 		v, isGiven := s.Baseline.given[p.name()]
-		omitted := !isGiven && (s.Baseline.Omits(p.name()) || needsOmitted(p.expr) || p.dist == Constant && needsOmitted(p.when))
-		if isGiven || omitted || p.couples != nil && !s.variesInBaseline(original) {
+		dependsOnOmitted := needsOmitted(p.expr) || (p.dist == Constant && needsOmitted(p.when))
+		omitted := !isGiven && (s.Baseline.Omits(p.name()) || dependsOnOmitted)
+		if isGiven || omitted || (p.couples != nil && !s.variesInBaseline(original)) {
 			p = param{path: p.path, at: p.at, dist: Constant, values: []any{v}, kind: p.kind, couples: p.couples, when: p.when, omitted: omitted}
 		}
 		if p.when != nil && !p.omitted && needsOmitted(p.when) {

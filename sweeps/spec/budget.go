@@ -51,12 +51,18 @@ func promoting() (names []string) {
 }
 
 // GoesOn reports whether trials may resume from the checkpoints of other trials that have finished.
-func (s *Spec) GoesOn() bool { return s.Continue != "" || s.Budget != nil && s.Budget.Resume }
+func (s *Spec) GoesOn() bool { return s.Continue != "" || (s.Budget != nil && s.Budget.Resume) }
 
 // Continuable reports whether a trial that continues another one counts as a plain run: the file states that, the method changes
 // parameters during training anyway, or the trainer is built in, and refuses a checkpoint that had another schedule.
 func (s *Spec) Continuable() bool {
-	return s.Trainer != "" || s.Adjusts() || s.Continue != "" || s.Budget != nil && s.Budget.Resume && s.Budget.ResumeStated
+	return s.Trainer != "" || s.requestsContinuation()
+}
+
+// requestsContinuation reports whether the file explicitly asks that trials continue each other.
+func (s *Spec) requestsContinuation() bool {
+	budgetResumes := s.Budget != nil && s.Budget.Resume && s.Budget.ResumeStated
+	return s.Adjusts() || s.Continue != "" || budgetResumes
 }
 
 // Adjusts reports whether parameters may change in the middle of a training.
@@ -206,7 +212,9 @@ func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
 	for i, v := range b.Rungs {
 		texts[i] = sweeps.FormatValue(v)
 	}
-	p.dist, p.values, p.rungs, p.boundsInFile = Constant, b.Rungs[:1], len(b.Rungs), strings.Join(texts, ", ")
+	p.dist, p.values = Constant, b.Rungs[:1]
+	p.rungs = len(b.Rungs)
+	p.boundsInFile = strings.Join(texts, ", ")
 	return b
 }
 
@@ -313,6 +321,10 @@ func (d *decoder) readsBudget(s *Spec) {
 // reads reports whether an expression depends on a parameter, also through derived ones.
 func (s *Space) reads(x *expression, param int) bool {
 	return slices.ContainsFunc(x.refers, func(i int) bool {
-		return i == param || s.params[i].dist == Derived && s.params[i].expr != nil && s.reads(s.params[i].expr, param)
+		if i == param {
+			return true
+		}
+		p := s.params[i]
+		return p.dist == Derived && p.expr != nil && s.reads(p.expr, param)
 	})
 }

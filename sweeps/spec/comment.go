@@ -8,8 +8,9 @@ func Comment(source []byte) (paragraphs []string) {
 	open := false // the last paragraph continues
 	for _, line := range Lines(source) {
 		text, is := strings.CutPrefix(strings.TrimSpace(line), "#")
+		isLeadingBlank := len(paragraphs) == 0 && strings.TrimSpace(line) == ""
 		switch {
-		case !is && (strings.HasPrefix(line, "---") || len(paragraphs) == 0 && strings.TrimSpace(line) == ""):
+		case !is && (strings.HasPrefix(line, "---") || isLeadingBlank):
 			continue
 		case !is:
 			return paragraphs
@@ -17,7 +18,8 @@ func Comment(source []byte) (paragraphs []string) {
 			continue
 		}
 		indented := strings.HasPrefix(text, "  ") || strings.HasPrefix(text, "\t")
-		switch text = strings.TrimSpace(strings.TrimLeft(text, "#")); {
+		text = strings.TrimSpace(strings.TrimLeft(text, "#"))
+		switch {
 		case text == "" || indented:
 			open = false
 		case open:

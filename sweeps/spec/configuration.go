@@ -44,7 +44,7 @@ func (s *Spec) Configurations(tuned ...string) Configurations {
 			c.outputs = append(c.outputs, name)
 		case isAveraged(s.Space.roleOf(p)):
 			c.Averaged = append(c.Averaged, name)
-		case c.Budget != nil && p.dist == Derived && p.row == nil:
+		case c.Budget != nil && p.isComputed():
 			c.Budget = append(c.Budget, name)
 		}
 	}

@@ -102,7 +102,8 @@ func (s *Space) combination(params []int, n int64) map[string]any {
 // pinned returns a copy of the spec in which some parameters are constants.
 func (s *Spec) pinned(values map[string]any) *Spec {
 	out, space := *s, *s.Space
-	out.Space, out.Include, space.params = &space, nil, slices.Clone(space.params)
+	out.Space, out.Include = &space, nil
+	space.params = slices.Clone(space.params)
 	for i, p := range space.params {
 		if v, is := values[p.name()]; is && p.row == nil {
 			space.params[i] = &param{path: p.path, at: p.at, dist: Constant, values: []any{v}, kind: p.kind, couples: p.couples}
@@ -158,7 +159,8 @@ func (p *Plan) inBlock(index int64, t sweeps.Planned) (sweeps.Planned, error) {
 	if err != nil {
 		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
-	t.Index, t.Params, t.ID = index, params, p.id(params, index/p.repeat)
+	t.Index, t.Params = index, params
+	t.ID = p.id(params, index/p.repeat)
 	return t, nil
 }
 
@@ -174,7 +176,7 @@ func (s *Spec) vary(from sweeps.Params, values map[string]any) (sweeps.Params, e
 	}
 	e := newEvaluator(space)
 	for i, p := range space.params {
-		if p.dist == Derived && p.row == nil {
+		if p.isComputed() {
 			continue
 		}
 		if v, is := values[p.name()]; is {

@@ -94,7 +94,9 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 			p.Metric = m.name
 			p.Value, failed = value(values)
 			out.Points = append(out.Points, p)
-			out.NotFinite = out.NotFinite || notFinite(p) && !slices.ContainsFunc(values, notFinite)
+			if notFinite(p) && !slices.ContainsFunc(values, notFinite) {
+				out.NotFinite = true
+			}
 		}
 	})
 	if failed != nil {
@@ -172,12 +174,13 @@ func align(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, valu
 	put := func() {
 		p := latest[curves[0]]
 		for _, i := range curves {
-			if q := latest[i]; byEpoch && q.Step < p.Step || !byEpoch && q.Step > p.Step {
+			if q := latest[i]; (byEpoch && q.Step < p.Step) || (!byEpoch && q.Step > p.Step) {
 				p = q
 			}
 		}
 		for i, q := range latest {
-			p.Partial, p.Result = p.Partial || q.Partial, p.Result || q.Result && slices.Contains(curves, i)
+			p.Partial = p.Partial || q.Partial
+			p.Result = p.Result || (q.Result && slices.Contains(curves, i))
 			if q.Time.After(p.Time) {
 				p.Time = q.Time
 			}
@@ -210,7 +213,8 @@ func align(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, valu
 		for range rounds {
 			for _, i := range curves {
 				if n := here[i] / rounds; n > 0 {
-					latest[i], rest[i], fresh[i] = rest[i][n-1], rest[i][n:], fresh[i]+n
+					latest[i], rest[i] = rest[i][n-1], rest[i][n:]
+					fresh[i] += n
 				}
 			}
 			if !slices.ContainsFunc(curves, func(i int) bool { return fresh[i] == 0 }) {

@@ -239,7 +239,8 @@ func (s *Spec) nameAt(path []string) (name, group string, err error) {
 		path = path[1:]
 	}
 	isParameter := func(top string) bool {
-		return top == seedParameter && s.Repeat > 0 || slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.path[0] == top })
+		isRepeatSeed := top == seedParameter && s.Repeat > 0
+		return isRepeatSeed || slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.path[0] == top })
 	}
 	switch {
 	case isParameter(path[0]):

@@ -115,7 +115,10 @@ func (d *decoder) decodeLaw(p *param, dist Distribution, keys map[string]entry) 
 			}
 		}
 	}
-	p.lo, p.hi, p.mu, p.sigma, p.a, p.b, p.q = given["min"].f, given["max"].f, given["mu"].f, given["sigma"].f, given["a"].f, given["b"].f, given["q"]
+	p.lo, p.hi = given["min"].f, given["max"].f
+	p.mu, p.sigma = given["mu"].f, given["sigma"].f
+	p.a, p.b = given["a"].f, given["b"].f
+	p.q = given["q"]
 	name := p.name()
 	switch {
 	case slices.Equal(l.keys, bounded) && p.lo >= p.hi:

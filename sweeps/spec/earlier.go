@@ -82,7 +82,8 @@ func (p *Plan) split(trials []*sweeps.Trial, sources []Source, next int64) (own 
 // outdated returns the parameters in which one of the sweep's trials differs from what the file would run now, because the file was
 // edited or a user extended the trial. Another seed is only a repetition.
 func (p *Plan) outdated(t *sweeps.Trial) []string {
-	if t.Index/p.repeat*p.repeat >= p.from && t.Origin.Kind == "" || p.followsSchedule() {
+	isOfCurrentFile := t.Index/p.repeat*p.repeat >= p.from && t.Origin.Kind == ""
+	if isOfCurrentFile || p.followsSchedule() {
 		return nil
 	}
 	seeds := p.spec.SeedParameters()
@@ -106,7 +107,7 @@ func (p *Plan) identical(source Source, t *sweeps.Trial) bool {
 }
 
 func (p *Plan) ranSame(source Source, t *sweeps.Trial) bool {
-	return p.spec.FillsStudy() || source.Same != nil && source.Same(t)
+	return p.spec.FillsStudy() || (source.Same != nil && source.Same(t))
 }
 
 // foreign is like differences for a trial of another sweep, which must also have the full budget.
@@ -127,7 +128,7 @@ func (p *Plan) differences(params sweeps.Params) (names []string) {
 	e := newEvaluator(space)
 	for i, q := range space.params {
 		isBudget := p.spec.Budget != nil && p.spec.Budget.param == i
-		if q.couples != nil || q.dist == Constant && !isBudget || q.dist == Derived && q.row == nil {
+		if q.couples != nil || (q.dist == Constant && !isBudget) || q.isComputed() {
 			continue
 		}
 		if v, has := params.Get(q.name()); has {
@@ -150,7 +151,10 @@ func (p *Plan) differences(params sweeps.Params) (names []string) {
 	declared := space.names()
 	for _, name := range declared {
 		v, has := params.Get(name)
-		if w, should := want.Get(name); has != should && derived || has && should && !same(sweeps.Whole(v), sweeps.Whole(w)) {
+		w, should := want.Get(name)
+		presenceDiffers := has != should && derived
+		valueDiffers := has && should && !same(sweeps.Whole(v), sweeps.Whole(w))
+		if presenceDiffers || valueDiffers {
 			names = append(names, name)
 		}
 	}

@@ -64,7 +64,7 @@ func (p *Plan) Follow(before *Plan, v sweeps.Version) {
 		p.from = v.Next
 		p.begun = v.Begun
 	case !p.renumbers(before): // p takes over the range of the version that it replaces
-		p.before, p.from, p.offset, p.begun, p.shift = before.before, before.from, before.offset, before.begun, before.shift
+		p.copyIndexRange(before)
 	default:
 		p.before = before
 		p.from = v.Next
@@ -76,6 +76,13 @@ func (p *Plan) Follow(before *Plan, v sweeps.Version) {
 			p.leadIncluded(before.spec)
 		}
 	}
+}
+
+// copyIndexRange makes the plan begin where another one does, after the same earlier plans.
+func (p *Plan) copyIndexRange(other *Plan) {
+	p.before = other.before
+	p.from, p.begun = other.from, other.begun
+	p.offset, p.shift = other.offset, other.shift
 }
 
 // renumbers reports whether the points of a grid get new indices after an edit of the file. The order of keys counts

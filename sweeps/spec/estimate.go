@@ -22,7 +22,7 @@ var unknown = span{lo: math.NaN()}
 func (s span) known() bool { return s.lo <= s.hi }
 
 // exact reports whether the ends are exact: integers above 2^53 were rounded.
-func (s span) exact() bool { return !s.whole || s.lo >= -maxExact && s.hi <= maxExact }
+func (s span) exact() bool { return !s.whole || (s.lo >= -maxExact && s.hi <= maxExact) }
 
 const maxExact = 1 << 53
 
@@ -43,6 +43,15 @@ var anything = verdict{true, true, true}
 
 // excludes reports whether the condition is false at every point.
 func (v verdict) excludes() bool { return !v.yes && !v.fails }
+
+// branch returns the possible results of v ? ifTrue : ifFalse.
+func (v verdict) branch(ifTrue, ifFalse verdict) verdict {
+	return verdict{
+		yes:   (v.yes && ifTrue.yes) || (v.no && ifFalse.yes),
+		no:    (v.yes && ifTrue.no) || (v.no && ifFalse.no),
+		fails: v.fails || (v.yes && ifTrue.fails) || (v.no && ifFalse.fails),
+	}
+}
 
 // block is the part of a grid for which an estimate is made. spans has the span of each parameter, by its index in
 // Space.params. The spans of derived parameters are estimated on demand.
@@ -177,10 +186,10 @@ func (b *block) condition(n ast.Node) verdict {
 		switch n.Operator {
 		case "and", "&&":
 			x, y := b.condition(n.Left), b.condition(n.Right)
-			return verdict{x.yes && y.yes, x.no || x.yes && y.no, x.fails || x.yes && y.fails}
+			return x.branch(y, verdict{no: true})
 		case "or", "||":
 			x, y := b.condition(n.Left), b.condition(n.Right)
-			return verdict{x.yes || x.no && y.yes, x.no && y.no, x.fails || x.no && y.fails}
+			return x.branch(verdict{yes: true}, y)
 		case "in":
 			return b.member(b.number(n.Left), n.Right)
 		}
@@ -190,10 +199,7 @@ func (b *block) condition(n ast.Node) verdict {
 		}
 		return compare(n.Operator, x, y)
 	case *ast.ConditionalNode:
-		c := b.condition(n.Cond)
-		x := b.condition(n.Exp1)
-		y := b.condition(n.Exp2)
-		return verdict{c.yes && x.yes || c.no && y.yes, c.yes && x.no || c.no && y.no, c.fails || c.yes && x.fails || c.no && y.fails}
+		return b.condition(n.Cond).branch(b.condition(n.Exp1), b.condition(n.Exp2))
 	}
 	return anything
 }

@@ -90,8 +90,9 @@ func (s *Spec) findNeeds(given func(key string) (*yaml.Node, bool)) (n needs) {
 		}
 	}
 	// A worker that parses the file itself rejects these keys of metrics and parameters, and bayes without metric.
-	if s.Method == Bayes && s.searchesFront || slices.ContainsFunc(s.Metrics, func(m sweeps.MetricRule) bool { return !m.Counting().Best() }) ||
-		slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.role != "" }) {
+	hasResultRules := slices.ContainsFunc(s.Metrics, func(m sweeps.MetricRule) bool { return !m.Counting().Best() })
+	hasRoles := slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.role != "" })
+	if hasResultRules || hasRoles || (s.Method == Bayes && s.searchesFront) {
 		addFeature(&n.worker, sweeps.FeatureTasks)
 	}
 	for _, word := range s.Command {

@@ -59,7 +59,7 @@ func (s *Spec) fixedParameters(params sweeps.Params) *yaml.Node {
 	for _, p := range s.Space.params {
 		value, inTrial := params.Get(p.name())
 		result, isComputed := computed.Get(p.name())
-		isExpression := p.dist == Derived && p.row == nil
+		isExpression := p.isComputed()
 		// Conditions and expressions that agree with the trial stay, so that they follow the values of --set.
 		definition := map[string]any{}
 		if p.when != nil && inTrial == isComputed {

@@ -208,7 +208,8 @@ func commandList(command, program string) string {
 func foreignFormat(entries []entry) string {
 	var keys []string
 	for _, e := range entries {
-		if e.key == "sweep" || foreignKeys[e.key] != "" && e.key != "params" && e.key != "direction" && e.key != "n_trials" || withoutEffect[e.key] != "" ||
+		isSynonym := foreignKeys[e.key] != "" && e.key != "params" && e.key != "direction" && e.key != "n_trials"
+		if e.key == "sweep" || isSynonym || withoutEffect[e.key] != "" ||
 			suggest.Nearest(e.key, keyNames) != "" || slices.Contains(keyNames, e.key) {
 			return ""
 		}

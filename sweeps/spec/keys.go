@@ -21,7 +21,8 @@ var (
 // looksLikeKey reports whether a variable of env gives access to something, so that its value is not for others. It decides
 // for reports, pages, their JSON, and descriptions of edits.
 func looksLikeKey(name, value string) bool {
-	plain := len(value) < 4 || strings.EqualFold(value, "true") || strings.EqualFold(value, "false") || strings.HasPrefix(value, "${") && strings.HasSuffix(value, "}")
+	isMacro := strings.HasPrefix(value, "${") && strings.HasSuffix(value, "}")
+	plain := len(value) < 4 || strings.EqualFold(value, "true") || strings.EqualFold(value, "false") || isMacro
 	return !plain && value != leftOut && (keyName().MatchString(name) || keyValue().MatchString(value))
 }
 

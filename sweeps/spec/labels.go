@@ -61,7 +61,8 @@ func (d *decoder) labels(s *Spec, n *yaml.Node) Labels {
 				label.Unit, _ = d.word(part.value, "unit")
 			case "factor":
 				x, ok := d.number(part.value, "factor")
-				switch label.Factor = x.f; {
+				label.Factor = x.f
+				switch {
 				case ok && !(x.f > 0):
 					d.errorf(part.value, "factor must be greater than 0")
 				case slices.ContainsFunc(s.Space.Parameters(), func(p ParameterInfo) bool { return p.Name == e.key }):

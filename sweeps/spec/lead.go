@@ -15,12 +15,9 @@ const maxLeads = 20
 // lead puts the trials of q before those of the plan. Neither plan may have been used.
 func (p *Plan) lead(q *Plan) {
 	q.ownSeed = p.ownSeed
-	q.before = p.before
-	q.from = p.from
-	q.offset = p.offset
-	q.shift = p.shift
-	q.begun = p.begun
-	p.before, p.from, p.begun = q, q.Size(), q.Count().Trials
+	q.copyIndexRange(p)
+	p.before = q
+	p.from, p.begun = q.Size(), q.Count().Trials
 	p.offset, p.shift = p.from, p.from
 }
 

@@ -29,7 +29,7 @@ func (p *Plan) observe(axes []axis, declared search.Space, trials []*sweeps.Tria
 		parsed, known := p.suggestions.Load(t.Suggested)
 		if !known {
 			parsed = slices.DeleteFunc(sweeps.ParseSuggestions(t.Suggested), func(s sweeps.Suggestion) bool {
-				return !p.spec.Space.lacks(s.Name) || s.Name == seedParameter && p.spec.Repeat > 0
+				return !p.spec.Space.lacks(s.Name) || (s.Name == seedParameter && p.spec.Repeat > 0)
 			})
 			p.suggestions.Store(t.Suggested, parsed)
 		}
@@ -79,8 +79,10 @@ func (r valueRange) choice(v any) int {
 // equals reports whether a suggestion has this range.
 func (r valueRange) equals(s *sweeps.Suggestion) bool {
 	if r.Choices != nil || s.Choices != nil {
-		return slices.EqualFunc(r.Choices, s.Choices, same) ||
-			len(r.Choices) == len(s.Choices) && !slices.ContainsFunc(s.Choices, func(c any) bool { return r.choice(c) < 0 })
+		if slices.EqualFunc(r.Choices, s.Choices, same) {
+			return true
+		}
+		return len(r.Choices) == len(s.Choices) && !slices.ContainsFunc(s.Choices, func(c any) bool { return r.choice(c) < 0 })
 	}
 	return r.Min == s.Min && r.Max == s.Max && r.Step == s.Step && r.Log == s.Log && r.Integer == s.Integer
 }
@@ -133,7 +135,7 @@ func (r valueRange) nth(i int64) any {
 }
 
 // indexed reports whether the coordinate is the position of a value, and not the value itself.
-func (r valueRange) indexed() bool { return r.count() == 1 || r.count() > 1 && !r.Log }
+func (r valueRange) indexed() bool { return r.count() == 1 || (r.count() > 1 && !r.Log) }
 
 func (r valueRange) dimension() search.Dimension {
 	if !r.indexed() {
@@ -334,7 +336,8 @@ func (l *learned) condition(q learnedParam, trials []observation, points []searc
 	}
 	fewest := float64(maxParentValues)
 	for j, d := range l.space {
-		if d.Choices == 0 && !d.Integer || d.High-d.Low >= fewest {
+		isContinuous := d.Choices == 0 && !d.Integer
+		if isContinuous || d.High-d.Low >= fewest {
 			continue
 		}
 		absent := map[float64]bool{}
@@ -361,7 +364,10 @@ func (l *learned) condition(q learnedParam, trials []observation, points []searc
 // exists reports whether a dimension exists at a point whose earlier coordinates are set.
 func (l *learned) exists(point search.Point, i int) bool {
 	d := &l.space[i]
-	return len(d.When) == 0 || !math.IsNaN(point[d.Parent]) && slices.Contains(d.When, int(point[d.Parent]))
+	if len(d.When) == 0 {
+		return true
+	}
+	return !math.IsNaN(point[d.Parent]) && slices.Contains(d.When, int(point[d.Parent]))
 }
 
 // locate returns the point of a trial, and whether the trial has all of its coordinates. A missing one is drawn, because the result did

@@ -19,7 +19,9 @@ func (s *Spec) Like(trial sweeps.Params) bool {
 		if has {
 			names++
 		}
-		if has && (p.dist != Derived || p.row != nil) && !p.near(v) || !has && p.when == nil && p.absent == nil {
+		isOutOfRange := has && !p.isComputed() && !p.near(v)
+		isMissing := !has && p.when == nil && p.absent == nil
+		if isOutOfRange || isMissing {
 			return false
 		}
 	}
@@ -65,5 +67,6 @@ func (p *param) near(v any) bool {
 			}
 		}
 	}
-	return lo <= n && n <= hi || lo == hi && len(values) == 0 // a distribution without bounds
+	isUnbounded := lo == hi && len(values) == 0
+	return isUnbounded || (lo <= n && n <= hi)
 }

@@ -19,7 +19,8 @@ func (p *Plan) locate(axes []axis, space search.Space, params sweeps.Params) (se
 			continue
 		}
 		x, ok := a.coordinate(p.spec.Space.params[a.param], params)
-		if !ok || space[i].Choices == 0 && (x < space[i].Low || x > space[i].High) {
+		isOutOfRange := space[i].Choices == 0 && (x < space[i].Low || x > space[i].High)
+		if !ok || isOutOfRange {
 			return nil, false
 		}
 		point[i] = x

@@ -32,7 +32,7 @@ func (d *decoder) outputs(s *Spec, given func(string) (*yaml.Node, bool)) {
 		d.warnf(n, "warm has no effect with outputs, because each trial imports its own copy of the source files")
 		s.Warm = false
 	}
-	continues := s.Continue != "" || s.Adjusts() || s.Budget != nil && s.Budget.ResumeStated && s.Budget.Resume
+	continues := s.requestsContinuation()
 	s.StartsOver = !continues
 	if n, ok := given("resume"); ok {
 		s.StartsOver = !d.boolean(n, "resume")

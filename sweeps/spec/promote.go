@@ -22,15 +22,16 @@ func (p *Plan) promote(index int64, trials []*sweeps.Trial, earlier prior) (swee
 	at := map[int64]int{} // positions in runs, by the index of the trial
 	outstanding, number := false, int64(0)
 	for _, t := range trials {
-		if t.Lineage != nil && t.Lineage.First == t.Index {
+		startsLineage := t.Lineage != nil && t.Lineage.First == t.Index
+		if startsLineage {
 			number++
 		}
 		rung, has := b.rung(t.Params)
-		if t.Lineage == nil || !has || t.Lineage.First == t.Index && p.spec.IsBaseline(t.Params) {
+		if t.Lineage == nil || !has || (startsLineage && p.spec.IsBaseline(t.Params)) {
 			continue // the trial is from another version of the file, or is the baseline, which has its full budget at once
 		}
 		first, known := at[t.Lineage.First]
-		if t.Lineage.First == t.Index {
+		if startsLineage {
 			first, known = len(runs), true
 		}
 		if !known {
@@ -293,7 +294,7 @@ func (p *Plan) explore(e *evaluator, index int64, params sweeps.Params) {
 func (p *Plan) changed(from, to sweeps.Params) string {
 	var list []string
 	for _, q := range p.spec.Space.params {
-		if q.dist == Constant || q.couples != nil || q.dist == Derived && q.row == nil {
+		if q.dist == Constant || q.couples != nil || q.isComputed() {
 			continue
 		}
 		before, had := from.Get(q.name())

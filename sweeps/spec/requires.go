@@ -83,7 +83,7 @@ func (s *Spec) Least() (least sweeps.Resources) {
 	s.conditions(func(r requirement, names [][]string) bool {
 		about := func(what string) bool {
 			return !slices.ContainsFunc(names, func(path []string) bool {
-				return len(path) != 1 || path[0] != what && !slices.Contains([]string{"KiB", "MiB", "GiB", "TiB"}, path[0])
+				return len(path) != 1 || !slices.Contains([]string{what, "KiB", "MiB", "GiB", "TiB"}, path[0])
 			})
 		}
 		const most = 1 << 30 // cores, or MiB

@@ -126,7 +126,7 @@ func isSeedName(name string) bool {
 func isAmountOrSwitch(v any) bool {
 	f, isFloat := v.(float64)
 	_, isBool := v.(bool)
-	return isBool || isFloat && f != math.Trunc(f)
+	return isBool || (isFloat && f != math.Trunc(f))
 }
 
 // countsUp reports whether the values are 0, 1, 2, ... or 1, 2, 3, ..., in any order.
@@ -203,7 +203,8 @@ func (s *Space) rowRole(row *param) ParameterRole {
 	alone := !slices.ContainsFunc(s.params, func(q *param) bool { return q != row && q.gridSize() != 1 })
 	found := ParameterRole{Role: Tune}
 	for _, q := range row.couples {
-		if r := q.ownRole(); r.Role != Tune && (r.Stated || !alone && found.Role == Tune) && allDiffer(q.distinct) {
+		acceptsInferred := !alone && found.Role == Tune
+		if r := q.ownRole(); r.Role != Tune && (r.Stated || acceptsInferred) && allDiffer(q.distinct) {
 			found = r
 		}
 	}

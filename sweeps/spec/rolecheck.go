@@ -17,11 +17,12 @@ func (d *decoder) checkRoles(s *Spec) {
 	}
 	space, crossed := s.Space, s.crossing()
 	for _, p := range space.params {
-		if p.dist == Constant || p.dist == Derived && p.row == nil {
+		if p.dist == Constant || p.isComputed() {
 			continue
 		}
 		r := space.roleOf(p)
-		if r.Role == Tune || r.Follows != "" || p.row == nil && p.gridSize() == 1 {
+		hasOneValue := p.row == nil && p.gridSize() == 1
+		if r.Role == Tune || r.Follows != "" || hasOneValue {
 			continue
 		}
 		if at, has := s.places.keys["early_terminate"]; has {
@@ -78,7 +79,8 @@ func tunesRole(s *Spec, p *param, r ParameterRole) string {
 		return fmt.Sprintf("method %s tunes %q, so it favors the easiest value; hint: add role: separate to the parameter to find the best configuration for each value; %s", s.Method, r.Name, keep)
 	}
 	fix := "add role: average to the parameter to run each configuration with all of its values"
-	switch listed := p.row != nil || p.gridSize() > 0 && p.gridSize() <= 20; {
+	listed := p.row != nil || (p.gridSize() > 0 && p.gridSize() <= 20)
+	switch {
 	case s.Method.Promotes():
 		fix = "give it one value"
 	case r.Name == seedParameter && listed:

@@ -17,7 +17,7 @@ func (s *Spec) SeedParameters() (names []string) {
 	constant := ""
 	for _, p := range s.Space.params {
 		switch {
-		case p.dist == Derived && p.row == nil, p.couples != nil, !isSeedName(p.name()), s.Space.roleOf(p).Role != Average:
+		case p.isComputed(), p.couples != nil, !isSeedName(p.name()), s.Space.roleOf(p).Role != Average:
 		case p.dist != Constant:
 			names = append(names, p.name())
 		case constant == "" || p.name() == seedParameter:
@@ -46,7 +46,7 @@ func (s *Spec) SeedsToChange() []string {
 // CannotAddSeeds says why the sweep's configurations cannot be repeated with other seeds. It is empty if they can.
 func (s *Spec) CannotAddSeeds() string {
 	name := s.SeedsToChange()[0]
-	isComputed := func(p *param) bool { return p.name() == name && p.dist == Derived && p.row == nil }
+	isComputed := func(p *param) bool { return p.name() == name && p.isComputed() }
 	switch {
 	case s.Trainer == Imported:
 		return "it was imported"

@@ -18,9 +18,11 @@ func Texts(source []byte) (map[string]any, error) {
 		return nil, d.errs[0]
 	}
 	var doc yaml.Node
-	if err := decodeYAML(yaml.NewDecoder(strings.NewReader(text)), &doc); errors.Is(err, io.EOF) || err == nil && isNull(doc.Content[0]) {
+	err := decodeYAML(yaml.NewDecoder(strings.NewReader(text)), &doc)
+	if errors.Is(err, io.EOF) || (err == nil && isNull(doc.Content[0])) {
 		return map[string]any{}, nil
-	} else if err != nil {
+	}
+	if err != nil {
 		d.lines = strings.Split(lineEnds.Replace(text), "\n")
 		d.syntax(err)
 		return nil, d.errs[0]

@@ -164,7 +164,8 @@ func (d *decoder) retyped(n *yaml.Node, v any) {
 	}
 	digits := strings.TrimLeft(n.Value, "+-")
 	octal := len(digits) > 1 && digits[0] == '0' && unicode.IsDigit(rune(digits[1]))
-	if octal || strings.Contains(digits, ":") || strings.Contains(digits, "_") && !strings.HasPrefix(digits, "0") && !thousands().MatchString(digits) {
+	hasOddGrouping := strings.Contains(digits, "_") && !strings.HasPrefix(digits, "0") && !thousands().MatchString(digits)
+	if octal || strings.Contains(digits, ":") || hasOddGrouping {
 		d.warnf(n, "%s is read as the number %d, as in W&B; hint: quote it to pass it as written", n.Value, i)
 	}
 }
@@ -186,7 +187,9 @@ func (d *decoder) ambiguous(list []*yaml.Node, values []any) {
 		if n.Style != 0 {
 			continue
 		}
-		if b, ok := v.(bool); ok && (texts && yesOrNo().MatchString(n.Value) || onOrOff().MatchString(n.Value)) {
+		b, isBool := v.(bool)
+		isWordAmongStrings := isBool && texts && yesOrNo().MatchString(n.Value)
+		if isWordAmongStrings || (isBool && onOrOff().MatchString(n.Value)) {
 			d.warnf(n, "%s is read as %t, as in W&B; hint: quote it if it is meant as a string", n.Value, b)
 		}
 		if m := zeroBehind().FindStringSubmatch(n.Value); m != nil && !decimals[len(m[1])] {

@@ -74,8 +74,11 @@ type param struct {
 // countable reports whether the parameter can be in a grid.
 func (p *param) countable() bool {
 	_, _, law := lawOf(p.dist)
-	return p.dist == QUniform || !law && p.dist != Weighted
+	return p.dist == QUniform || (!law && p.dist != Weighted)
 }
+
+// isComputed reports whether the file gives the parameter an expr. Zipped parameters are also Derived, but have listed values.
+func (p *param) isComputed() bool { return p.dist == Derived && p.row == nil }
 
 // name is the path joined by dots.
 func (p *param) name() string { return strings.Join(p.path, ".") }

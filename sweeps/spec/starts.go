@@ -87,7 +87,8 @@ func (p *Plan) fixes(params sweeps.Params) bool {
 		return p.spec.IsBaseline(params)
 	}
 	for i, q := range p.spec.Space.params {
-		if q.dist != Constant || p.spec.Budget != nil && p.spec.Budget.param == i {
+		isBudget := p.spec.Budget != nil && p.spec.Budget.param == i
+		if q.dist != Constant || isBudget {
 			continue
 		}
 		if v, has := params.Get(q.name()); has && !same(sweeps.Whole(v), sweeps.Whole(q.values[0])) {

@@ -81,7 +81,8 @@ func (d *decoder) knownKey(e entry, entries []entry, forWandb bool) bool {
 // swath's own keys in a file that was written for swath.
 func (d *decoder) translated(e entry, t translation, has func(string) bool, forWandb bool) {
 	misspelled := !forWandb && foreignKeys[e.key] == "" && suggest.Closest(e.key, keyNames) != ""
-	if misspelled || t.key == "method" && !has("method") && !has("metrics") {
+	isOnlyMethod := t.key == "method" && !has("method") && !has("metrics")
+	if misspelled || isOnlyMethod {
 		d.errorf(e.at, "unknown key %q; hint: %s", e.key, t.hint)
 		d.meant[t.key] = true
 		return

@@ -48,7 +48,7 @@ func (d *decoder) conditions(s *Spec) {
 	if !d.nest(space) {
 		return
 	}
-	if s.Method == Grid || s.Method == Random && s.Unique && space.countable(int64(max(s.Repeat, 1))) {
+	if s.enumerates() {
 		for _, i := range space.conditional {
 			p := space.params[i]
 			once := *p.when
@@ -157,7 +157,8 @@ func (s *Space) deciding(x *expression) (out []int) {
 // byChoice reports whether a condition reads at most one listed parameter, so that it is a list of that parameter's values.
 func (s *Space) byChoice(x *expression) bool {
 	by := s.deciding(x)
-	return len(by) == 0 || len(by) == 1 && (s.params[by[0]].dist == Categorical || s.params[by[0]].dist == Weighted)
+	readsOneList := len(by) == 1 && (s.params[by[0]].dist == Categorical || s.params[by[0]].dist == Weighted)
+	return len(by) == 0 || readsOneList
 }
 
 // never reports whether a search is known to have no point at which the parameter exists.

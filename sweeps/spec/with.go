@@ -79,7 +79,8 @@ func WithUsualGoal(source []byte) []byte {
 	if metric.Kind == yaml.MappingNode {
 		name = entryOf(metric, "name")
 	}
-	if name == nil || name.Kind != yaml.ScalarNode || goal != nil && !isNull(goal) || sweeps.InferGoal(name.Value) != sweeps.Maximize {
+	hasGoal := goal != nil && !isNull(goal)
+	if name == nil || name.Kind != yaml.ScalarNode || hasGoal || sweeps.InferGoal(name.Value) != sweeps.Maximize {
 		return source
 	}
 	return WithObjective(source, sweeps.Objective{Name: name.Value, Goal: sweeps.Maximize})

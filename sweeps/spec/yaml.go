@@ -341,7 +341,7 @@ func (d *decoder) value(n *yaml.Node) (any, bool) {
 // text.
 func scalar(n *yaml.Node) (any, error) {
 	quoted := n.Style == yaml.DoubleQuotedStyle || n.Style == yaml.SingleQuotedStyle
-	if n.Style == 0 || quoted && plainExponent().MatchString(n.Value) {
+	if n.Style == 0 || (quoted && plainExponent().MatchString(n.Value)) {
 		v, err := plain(n.Value)
 		if err != nil {
 			return nil, err

@@ -118,7 +118,8 @@ func (d *decoder) couple(s *Spec, g coupling) {
 	}
 	hidden := &param{path: []string{strings.Join(g.names, "\x00")}, at: placeOf(g.at), dist: IntUniform, ihi: int64(len(seen)) - 1, kind: kindInt, couples: members}
 	for k, p := range members {
-		p.dist, p.distinct, p.absent, p.row = Derived, rows[k], absent[k], hidden
+		p.dist, p.row = Derived, hidden
+		p.distinct, p.absent = rows[k], absent[k]
 		p.expr = &expression{owner: fmt.Sprintf("parameter %q", p.name()), at: p.at}
 	}
 	first := slices.IndexFunc(space.params, func(p *param) bool { return p.row == hidden })
