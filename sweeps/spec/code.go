@@ -1,9 +1,7 @@
 package spec
 
-import "go.yaml.in/yaml/v3"
-
 // code decodes the keys that say which version of the program runs, and what it needs.
-func (d *decoder) code(s *Spec, given func(string) (*yaml.Node, bool)) {
+func (d *decoder) code(s *Spec, given keyLookup) {
 	if n, ok := given("code"); ok {
 		word, _ := d.word(n, "code")
 		s.Snapshot = word == "snapshot"

@@ -7,8 +7,6 @@ import (
 	"math"
 	"slices"
 
-	"go.yaml.in/yaml/v3"
-
 	"swath/sweeps"
 	"swath/sweeps/search"
 )
@@ -27,7 +25,7 @@ func (s *Spec) Declared() []string {
 }
 
 // defineByRun rejects the keys that need all trials in advance, and decodes include, whose names cannot be checked yet.
-func (d *decoder) defineByRun(s *Spec, given func(string) (*yaml.Node, bool)) {
+func (d *decoder) defineByRun(s *Spec, given keyLookup) {
 	for _, key := range []string{"continue", "first", "reuse"} {
 		if n, ok := given(key); ok && (key != "reuse" || s.Reuse) {
 			d.errorf(n, "%s cannot be combined with define_by_run, because the trials are not known in advance", key)

@@ -66,7 +66,7 @@ func (s *Spec) NewSweepFeatures() []sweeps.Feature {
 }
 
 // findNeeds returns the features that a decoded file needs. given returns the value of a key that has an effect.
-func (s *Spec) findNeeds(given func(key string) (*yaml.Node, bool)) (n needs) {
+func (s *Spec) findNeeds(given keyLookup) (n needs) {
 	for _, k := range fileKeys {
 		if value, ok := given(k.name); ok && !isOff(value) {
 			addFeature(&n.coordinator, k.coordinator)
@@ -95,6 +95,12 @@ func (s *Spec) findNeeds(given func(key string) (*yaml.Node, bool)) (n needs) {
 	if hasResultRules || hasRoles || (s.Method == Bayes && s.searchesFront) {
 		addFeature(&n.worker, sweeps.FeatureTasks)
 	}
+	n.addMacros(s, given)
+	return n
+}
+
+// addMacros adds the features of the macros in the command and in the values of the file.
+func (n *needs) addMacros(s *Spec, given keyLookup) {
 	for _, word := range s.Command {
 		for _, f := range macrosIn(word, s.hasParameter) {
 			addFeature(&n.worker, f)
@@ -125,7 +131,6 @@ func (s *Spec) findNeeds(given func(key string) (*yaml.Node, bool)) (n needs) {
 			visit(value)
 		}
 	}
-	return n
 }
 
 // macrosIn returns the features of the macros in a text. A parameter takes precedence over a macro of the same name.

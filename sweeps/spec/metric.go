@@ -112,11 +112,16 @@ func (d *decoder) objectiveRule(s *Spec, n *yaml.Node) {
 	}
 	rule := d.ruleOf(n, entries)
 	i := slices.IndexFunc(s.Metrics, func(r sweeps.MetricRule) bool { return r.Name == rule.Name })
-	switch {
-	case i < 0:
+	if i < 0 {
 		s.Metrics = append(slices.Clip(s.Metrics), rule)
-	case !s.Metrics[i].Counting().Best() && !rule.Counting().Best(),
-		valueOf(entries, "expr") != nil && (s.Metrics[i].Pattern != "" || slices.ContainsFunc(d.derived[:max(len(d.derived)-1, 0)], func(m *derivedMetric) bool { return m.name == rule.Name })):
+		return
+	}
+	earlierDerived := d.derived[:max(len(d.derived)-1, 0)]
+	isDefined := s.Metrics[i].Pattern != "" || slices.ContainsFunc(earlierDerived, func(m *derivedMetric) bool { return m.name == rule.Name })
+	isDefinedTwice := isDefined && valueOf(entries, "expr") != nil
+	isAggregatedTwice := !s.Metrics[i].Counting().Best() && !rule.Counting().Best()
+	switch {
+	case isDefinedTwice || isAggregatedTwice:
 		d.errorf(n, "metric %q has a rule under both metric and metrics; hint: keep one", rule.Name)
 	case !rule.Counting().Best():
 		s.Metrics[i].Last, s.Metrics[i].Mean, s.Metrics[i].Window = rule.Last, rule.Mean, rule.Window

@@ -11,7 +11,7 @@ import (
 )
 
 // outputs decodes the paths that are private to each trial, and whether they are restored. It needs the keys budget and continue.
-func (d *decoder) outputs(s *Spec, given func(string) (*yaml.Node, bool)) {
+func (d *decoder) outputs(s *Spec, given keyLookup) {
 	list, ok := given("outputs")
 	if !ok {
 		return

@@ -17,7 +17,7 @@ func namesConfigFiles(n *yaml.Node) bool {
 }
 
 // settingsFiles decodes the config files that have each trial's parameters.
-func (d *decoder) settingsFiles(s *Spec, given func(string) (*yaml.Node, bool)) {
+func (d *decoder) settingsFiles(s *Spec, given keyLookup) {
 	list, ok := given("settings")
 	if !ok {
 		return

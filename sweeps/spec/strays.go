@@ -1,7 +1,6 @@
 package spec
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,14 +10,15 @@ import (
 	"swath/internal/suggest"
 )
 
-// This file handles top-level keys that a sweep file does not have. W&B warns of them and runs the sweep, and so does
-// swath. A file that W&B cannot run was written for swath. A key in it that resembles one of ours was probably meant
-// to be that key. Ignoring it would run another sweep, so it is an error.
+// This file decides which top-level keys of a sweep file take effect, and reports the others. The rules depend on the file:
+//
+//   - In a valid W&B file, an unknown key is only a warning, as it is in W&B.
+//   - Any other file was written for swath. There, a misspelled key is an error, because ignoring it would run a different sweep.
 
-// wandbKeys are the keys that W&B reads. It ignores our other keys.
+// wandbKeys are the keys that both W&B and swath read.
 var wandbKeys = []string{"name", "description", "method", "metric", "metrics", "parameters", "run_cap", "program", "command", "early_terminate", "metric_constraints"}
 
-// withoutEffect are W&B's keys for features that swath has in another form.
+// withoutEffect has a hint for each W&B key whose feature swath offers in another form.
 var withoutEffect = map[string]string{
 	"job":        "program or command specifies what runs",
 	"image_uri":  "program or command specifies what runs",
@@ -26,139 +26,174 @@ var withoutEffect = map[string]string{
 	"prior_runs": "list earlier sweeps under warm_start",
 }
 
-// decisive are keys without which there is no sweep. Another word for one of them is taken to mean it. One of the
-// last three keys is enough.
 var (
-	decisive = append([]string{"method", "parameters"}, runnable...)
-	runnable = []string{"trainer", "program", "command"}
+	// programKeys specify what a trial runs. A file needs one of them.
+	programKeys = []string{"trainer", "program", "command"}
+	// requiredKeys are the keys that a sweep cannot do without, so a synonym in place of one is an error.
+	requiredKeys = append([]string{"method", "parameters"}, programKeys...)
+	// lenientKeys are newer than some files that have a similar key, so a misspelling of one is only a warning.
+	lenientKeys = []string{"labels", "outputs", "resume", "settings"}
 )
 
-// lenientKeys are newer than some files that have a similar key, and these files must keep running.
-var lenientKeys = []string{"labels", "outputs", "resume", "settings"}
+// keyChecker checks the top-level keys of one file.
+type keyChecker struct {
+	*decoder
+	topLevel    []entry
+	isWandbFile bool
+	unknownKeys []entry // they share one warning, because some files contain the whole config of a script
+}
 
-// runsInWandb reports whether W&B runs the file, as far as its keys tell.
-func runsInWandb(entries []entry) bool {
+// effectiveKeys returns the top-level entries that take effect, by key. It adds warnings or errors for the others.
+func (d *decoder) effectiveKeys(entries []entry) map[string]entry {
+	c := keyChecker{decoder: d, topLevel: entries, isWandbFile: isWandbFile(entries)}
+	keys := map[string]entry{}
+	for _, e := range entries {
+		if !slices.Contains(keyNames, e.key) {
+			c.reportUnsupportedKey(e)
+		} else if c.acceptSwathKey(e) {
+			keys[e.key] = e
+		}
+	}
+	c.warnOfUnknownKeys()
+	return keys
+}
+
+// isWandbFile reports whether W&B could run the file, judging by its keys.
+func isWandbFile(entries []entry) bool {
 	has := func(key string) bool { return valueOf(entries, key) != nil }
-	ours := has("trainer") && valueOf(entries, "trainer").Kind == yaml.ScalarNode && !has("program") && !has("command")
-	return !ours && has("parameters") && has("method") &&
-		slices.Contains([]Method{Grid, Random, Bayes}, Method(valueOf(entries, "method").Value))
+	usesBuiltInTrainer := has("trainer") && valueOf(entries, "trainer").Kind == yaml.ScalarNode && !has("program") && !has("command")
+	hasWandbMethod := has("method") && slices.Contains([]Method{Grid, Random, Bayes}, Method(valueOf(entries, "method").Value))
+	return !usesBuiltInTrainer && has("parameters") && hasWandbMethod
 }
 
-// knownKey reports whether a top-level key has a meaning. For any other key it adds a warning or an error. entries
-// are all keys of the file, and forWandb says whether W&B runs it.
-func (d *decoder) knownKey(e entry, entries []entry, forWandb bool) bool {
-	has := func(key string) bool { return slices.ContainsFunc(entries, func(e entry) bool { return e.key == key }) }
-	t, translated := translate(e, entries)
+// hasKey reports whether the file has any of the keys, even without a value.
+func (c *keyChecker) hasKey(keys ...string) bool {
+	return slices.ContainsFunc(c.topLevel, func(e entry) bool { return slices.Contains(keys, e.key) })
+}
+
+// acceptSwathKey reports whether one of swath's own keys takes effect, and warns if it does not. A file may use the same name
+// for a setting of another program, which usually shows in the type of its value.
+func (c *keyChecker) acceptSwathKey(e entry) bool {
+	mayBeForeign := c.isWandbFile && !slices.Contains(wandbKeys, e.key) && !isNull(e.value)
 	switch {
-	case e.key == "data" && forWandb && e.value.Kind == yaml.MappingNode: // the settings of another program
-		d.idle = append(d.idle, e)
-	case e.key == "resume" && !has("outputs"):
-		d.strayf(e, "resume has no effect without outputs; hint: for promoted trials, set resume under budget; to chain trials, use continue")
-	case e.key == "settings" && !namesConfigFiles(e.value): // older files may have the key for another program
-		if !shared(e) {
-			d.strayf(e, "settings has no effect; hint: give it the path of a YAML, JSON, TOML or INI file, or a list of them")
+	case e.key == "resume" && !c.hasKey("outputs"):
+		c.warnOfKey(e, "resume has no effect without outputs; hint: for promoted trials, set resume under budget; to chain trials, use continue")
+	case e.key == "settings" && !namesConfigFiles(e.value):
+		if !isTemplate(e) {
+			c.warnOfKey(e, "settings has no effect; hint: give it the path of a YAML, JSON, TOML or INI file, or a list of them")
 		}
-	case slices.Contains(keyNames, e.key):
-		return !forWandb || d.ours(e)
-	case slices.Contains(ignoredKeys, e.key), shared(e):
-	case e.key == "job" && !slices.ContainsFunc(runnable, has): // it says what runs
-	case translated:
-		d.translated(e, t, has, forWandb)
+	case mayBeForeign && e.key == "data" && e.value.Kind == yaml.MappingNode:
+		c.unknownKeys = append(c.unknownKeys, e)
+	case mayBeForeign && e.key == "trainer":
+		c.warnf(e.at, "trainer has no effect, because program or command specifies what runs")
+	case mayBeForeign && !keyAccepts(e.key, e.value):
+		c.warnf(e.at, "%s has no effect, because it cannot be %s", e.key, describe(e.value))
+	default:
+		return true
+	}
+	return false
+}
+
+// reportUnsupportedKey adds a warning or an error for a key that swath does not have, unless the key is harmless.
+func (c *keyChecker) reportUnsupportedKey(e entry) {
+	namesProgram := e.key == "job" && !c.hasKey(programKeys...)
+	if slices.Contains(ignoredKeys, e.key) || isTemplate(e) || namesProgram {
+		return
+	}
+	t, isOfOtherTool := translate(e, c.topLevel)
+	switch {
+	case isOfOtherTool:
+		c.reportKeyOfOtherTool(e, t)
 	case withoutEffect[e.key] != "":
-		d.warnf(e.at, "%s has no effect; hint: %s", e.key, withoutEffect[e.key])
-	case e.key == "sweep" && !forWandb:
-		for _, k := range keyNames {
-			d.meant[k] = true
+		c.warnf(e.at, "%s has no effect; hint: %s", e.key, withoutEffect[e.key])
+	case e.key == "sweep" && !c.isWandbFile:
+		c.errorf(e.at, "unknown key \"sweep\"; hint: move its keys to the top level of the file")
+		for _, key := range keyNames {
+			c.meant[key] = true
 		}
-		d.errorf(e.at, "unknown key \"sweep\"; hint: move its keys to the top level of the file")
 	default:
-		d.unknown(e, has, forWandb)
+		c.suggestIntendedKey(e)
 	}
-	return false
 }
 
-// translated reports a key of another tool. It is an error if the sweep has no method without it, or if it is also close to one of
-// swath's own keys in a file that was written for swath.
-func (d *decoder) translated(e entry, t translation, has func(string) bool, forWandb bool) {
-	misspelled := !forWandb && foreignKeys[e.key] == "" && suggest.Closest(e.key, keyNames) != ""
-	isOnlyMethod := t.key == "method" && !has("method") && !has("metrics")
-	if misspelled || isOnlyMethod {
-		d.errorf(e.at, "unknown key %q; hint: %s", e.key, t.hint)
-		d.meant[t.key] = true
+// reportKeyOfOtherTool adds a warning or an error that shows swath's equivalent of a key of Optuna, Ray Tune or a similar tool.
+func (c *keyChecker) reportKeyOfOtherTool(e entry, t translation) {
+	mayBeMisspelled := !c.isWandbFile && foreignKeys[e.key] == "" && suggest.Closest(e.key, keyNames) != ""
+	replacesMethod := t.key == "method" && !c.hasKey("method", "metrics")
+	if mayBeMisspelled || replacesMethod {
+		c.errorf(e.at, "unknown key %q; hint: %s", e.key, t.hint)
+		c.meant[t.key] = true
 		return
 	}
-	d.strayf(e, "unknown key %q has no effect; hint: %s", e.key, t.hint)
+	c.warnOfKey(e, "unknown key %q has no effect; hint: %s", e.key, t.hint)
 }
 
-// unknown adds a warning or an error for a key that does not exist.
-func (d *decoder) unknown(e entry, has func(string) bool, forWandb bool) {
-	foreign := foreignKeys[e.key]
-	meant := cmp.Or(foreign, suggest.Closest(e.key, keyNames))
-	if forWandb && foreign == "" && meant != "" && !keysOfFile()[meant].value.takes(e.value) {
-		meant = "" // the value may be a comment, which is no command
+// suggestIntendedKey adds a warning or an error for a key that may be a misspelling, a synonym or a misplaced parameter.
+func (c *keyChecker) suggestIntendedKey(e entry) {
+	intended, message := c.guessIntendedKey(e)
+	isCoincidence := c.isWandbFile && c.hasKey(intended) && intended != "parameters"
+	if intended == "" || isCoincidence {
+		c.unknownKeys = append(c.unknownKeys, e)
+		return
 	}
-	problem := fmt.Sprintf("unknown key %q; did you mean %q?", e.key, meant)
-	if foreign == "" && d.looksLikeParameter(e.value) {
-		meant, problem = "parameters", fmt.Sprintf("%q looks like a parameter; hint: indent it under parameters", e.key)
-	}
+	replacesProgram := slices.Contains(programKeys, intended) && !c.hasKey(programKeys...)
+	replacesRequiredKey := slices.Contains(requiredKeys, intended) && !c.hasKey(intended)
+	isOptionalSynonym := foreignKeys[e.key] != "" && !replacesRequiredKey
 	switch {
-	case forWandb && slices.Contains(runnable, meant) && !slices.ContainsFunc(runnable, has):
-		d.refusef(e.at, "%s", problem)
-	case meant == "", forWandb && has(meant) && meant != "parameters":
-		d.idle = append(d.idle, e)
-		return
-	case forWandb, slices.Contains(lenientKeys, meant), foreign != "" && (has(meant) || !slices.Contains(decisive, meant)):
-		d.strayf(e, "%s", problem)
-		return
+	case c.isWandbFile && replacesProgram: // the file can be planned, but not run
+		c.refusef(e.at, "%s", message)
+		c.meant[intended] = true
+	case c.isWandbFile || isOptionalSynonym || slices.Contains(lenientKeys, intended):
+		c.warnOfKey(e, "%s", message)
 	default:
-		d.errorf(e.at, "%s", problem)
+		c.errorf(e.at, "%s", message)
+		c.meant[intended] = true
 	}
-	d.meant[meant] = true
 }
 
-// warnIdle adds one warning for all keys that have no meaning, because some files contain the whole configuration of a
-// program.
-func (d *decoder) warnIdle(forWandb bool) {
-	if len(d.idle) == 0 {
-		return
-	}
-	names, verb := fmt.Sprintf("key %q", d.idle[0].key), "has"
-	if len(d.idle) > 1 {
-		names, verb = "keys "+d.idle[0].key, "have"
-		for _, e := range d.idle[1:] {
-			names += ", " + e.key
+// guessIntendedKey returns the key that the user probably meant, or "", and a message that suggests it.
+func (c *keyChecker) guessIntendedKey(e entry) (key, message string) {
+	key = foreignKeys[e.key]
+	if key == "" {
+		if c.looksLikeParameter(e.value) {
+			return "parameters", fmt.Sprintf("%q looks like a parameter; hint: indent it under parameters", e.key)
+		}
+		key = suggest.Closest(e.key, keyNames)
+		if c.isWandbFile && key != "" && !keyAccepts(key, e.value) {
+			return "", "" // for example, "comment: some text" is not a misspelled command
 		}
 	}
-	if forWandb {
-		d.strayf(d.idle[0], "unknown %s %s no effect", names, verb)
+	return key, fmt.Sprintf("unknown key %q; did you mean %q?", e.key, key)
+}
+
+func (c *keyChecker) warnOfUnknownKeys() {
+	if len(c.unknownKeys) == 0 {
+		return
+	}
+	first, others := c.unknownKeys[0], c.unknownKeys[1:]
+	names, hasOrHave := fmt.Sprintf("key %q", first.key), "has"
+	if len(others) > 0 {
+		names, hasOrHave = "keys "+first.key, "have"
+	}
+	for _, e := range others {
+		names += ", " + e.key
+	}
+	if c.isWandbFile {
+		c.warnOfKey(first, "unknown %s %s no effect", names, hasOrHave)
 	} else {
-		d.strayf(d.idle[0], "unknown %s; hint: the keys of a sweep file are %s", names, strings.Join(keyNames, ", "))
+		c.warnOfKey(first, "unknown %s; hint: the keys of a sweep file are %s", names, strings.Join(keyNames, ", "))
 	}
 }
 
-func (d *decoder) strayf(e entry, format string, args ...any) {
-	d.strays = append(d.strays, newFileError(d.file, placeOf(e.at), format, args...))
+// warnOfKey adds a warning that is shown even if the file has errors, because it may explain them.
+func (c *keyChecker) warnOfKey(e entry, format string, args ...any) {
+	c.strays = append(c.strays, newFileError(c.file, placeOf(e.at), format, args...))
 }
 
-// ours reports whether a key with the name of one of our keys is meant for swath. In a file for W&B, it may belong to
-// some other program, and then has a value of another type.
-func (d *decoder) ours(e entry) bool {
-	switch {
-	case slices.Contains(wandbKeys, e.key), isNull(e.value):
-		return true
-	case e.key == "trainer":
-		d.warnf(e.at, "trainer has no effect, because program or command specifies what runs")
-	case !keysOfFile()[e.key].value.takes(e.value):
-		d.warnf(e.at, "%s has no effect, because it cannot be %s", e.key, describe(e.value))
-	default:
-		return true
-	}
-	return false
-}
+// keyAccepts reports whether a value has the right type for a top-level key.
+func keyAccepts(key string, value *yaml.Node) bool { return keysOfFile()[key].value.takes(value) }
 
-// shared reports whether a key only holds values that other keys repeat by an alias, as in x-common: &common {…}.
-func shared(e entry) bool {
-	var anchored func(n *yaml.Node) bool
-	anchored = func(n *yaml.Node) bool { return n.Anchor != "" || slices.ContainsFunc(n.Content, anchored) }
-	return strings.HasPrefix(e.key, "x-") || anchored(e.value)
-}
+// isTemplate reports whether an entry only holds values for YAML aliases, as in x-common: &common {…}.
+func isTemplate(e entry) bool { return strings.HasPrefix(e.key, "x-") || hasAnchor(e.value) }
+
+func hasAnchor(n *yaml.Node) bool { return n.Anchor != "" || slices.ContainsFunc(n.Content, hasAnchor) }

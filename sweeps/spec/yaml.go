@@ -53,8 +53,6 @@ type decoder struct {
 	fixed map[string]*yaml.Node
 	// derived are the entries of metrics that have an expr.
 	derived []*derivedMetric
-	// idle are top-level keys that have no meaning for a sweep.
-	idle []entry
 	// foreignGoal is the goal that another tool's key specifies, as in mode: max. Only hints use it.
 	foreignGoal sweeps.Goal
 	byRun       bool // the file has define_by_run, so it may have no parameters
