@@ -88,7 +88,7 @@ const maxPast = 50
 func (t *Trial) BeginAttempt() {
 	if t.Attempt > 0 && !t.Ended.IsZero() && !(t.Started.IsZero() && t.Outcome.Class == ClassPreempted) {
 		past := t.Past[max(0, len(t.Past)+1-maxPast):]
-		t.Past = append(past[:len(past):len(past)], PastAttempt{t.Attempt, t.WorkerName, t.Started, t.Ended, t.Outcome, t.Run})
+		t.Past = append(slices.Clip(past), PastAttempt{t.Attempt, t.WorkerName, t.Started, t.Ended, t.Outcome, t.Run})
 	}
 	t.Attempt++
 	t.Run = nil
@@ -186,6 +186,6 @@ func (s *Sweep) NoteCode(code string) bool {
 	if code == "" || len(s.Codes) >= maxCodes || slices.ContainsFunc(s.Codes, isEquivalent) {
 		return false
 	}
-	s.Codes = append(s.Codes[:len(s.Codes):len(s.Codes)], code)
+	s.Codes = append(slices.Clip(s.Codes), code)
 	return true
 }

@@ -1,7 +1,6 @@
 package search
 
 import (
-	"cmp"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -84,11 +83,7 @@ func (c *cloud) begin(p Point) {
 
 // move updates the distribution with some results. It returns false if the covariance is degenerate.
 func (c *cloud) move(results []Result, values []float64) bool {
-	order := make([]int, len(results))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(values[a], values[b]) })
+	order := sortedIndices(values)
 	weights := make([]float64, len(results)/2)
 	for i := range weights {
 		weights[i] = math.Log(float64(len(results)+1)/2) - math.Log(float64(i+1))

@@ -1,7 +1,6 @@
 package search
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
@@ -136,11 +135,7 @@ func fit(s Space, h History) (*process, bool) {
 		return nil, false
 	}
 	values = squash(values)
-	order := make([]int, len(values))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(values[a], values[b]) })
+	order := sortedIndices(values)
 	if len(order) > modelled {
 		order = slices.Concat(order[:modelled/2], evenly(order[modelled/2:], modelled/2))
 	}
@@ -265,9 +260,7 @@ func (g *process) set(setting []float64) bool {
 
 // surprise is the negative logarithm of the posterior density of a setting, up to a constant.
 func (g *process) surprise(setting, gradient []float64) float64 {
-	for i := range gradient {
-		gradient[i] = 0
-	}
+	clear(gradient)
 	if !g.set(setting) {
 		return 1e10
 	}

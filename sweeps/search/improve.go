@@ -61,9 +61,7 @@ func (g *process) scoreGradient(x, gradient []float64) float64 {
 	byDeviation /= deviation
 	known := deviation*deviation + g.noise
 	byDeviation += math.Sqrt(g.noise) * deviation / (known * math.Sqrt(known) * (1 - math.Sqrt(g.noise/known)))
-	for d := range gradient {
-		gradient[d] = 0
-	}
+	clear(gradient)
 	for i, p := range g.bent {
 		pull := byMean*g.alpha[i] + byDeviation*g.solved[i]/deviation
 		for d := range g.space {
@@ -105,14 +103,11 @@ func (s Space) leave(best Point, r *rand.Rand) (dimension int, choice float64) {
 // improve returns the untried point with the largest expected improvement that it finds; nil if it finds none.
 func (g *process) improve(closed closed, r *rand.Rand) Point {
 	means := make([]float64, len(g.known))
-	known := make([]int, len(g.known)) // indices of the results, the best predicted mean first
-	for i := range known {
-		known[i] = i
+	for i := range means {
 		means[i], _ = g.predict(g.aimed(i))
 		means[i] += 1e6 * min(g.known[i].violation(), 1e6) // points that break a limit come last
 	}
-	slices.SortStableFunc(known, func(a, b int) int { return cmp.Compare(means[a], means[b]) })
-	known = known[:min(len(known), 5)]
+	known := sortedIndices(means)[:min(len(means), 5)]
 
 	fixed, choice := g.space.leave(g.known[known[0]].Point, r)
 	var list []candidate

@@ -1,7 +1,6 @@
 package search
 
 import (
-	"cmp"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -188,11 +187,7 @@ func TPE(s Space, h History, seed uint64) Proposal {
 	r, closed := generator(seed, h.trials(), 't'), h.closed(s)
 	h.Finished = s.comparable(h.Finished)
 	values := ranked(h.Finished)
-	order := make([]int, len(values))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(values[a], values[b]) })
+	order := sortedIndices(values)
 	goods := min(goodAtMost, int(math.Ceil(goodShare*float64(len(order)))))
 	var good, bad [][]float64
 	var goodWeight, badWeight []float64

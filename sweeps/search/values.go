@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -83,4 +84,14 @@ func standardise(values []float64) {
 	for i := range values {
 		values[i] = (values[i] - mean) / deviation
 	}
+}
+
+// sortedIndices returns the indices of the values, that of the smallest first. Equal values keep their order.
+func sortedIndices(values []float64) []int {
+	order := make([]int, len(values))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(values[a], values[b]) })
+	return order
 }

@@ -34,7 +34,7 @@ func (s *Spec) IsBaseline(params sweeps.Params) bool {
 			continue
 		}
 		v, has := params.Get(p.name())
-		hasOtherValue := has && (!isGiven || !same(sweeps.Whole(v), sweeps.Whole(want)))
+		hasOtherValue := has && (!isGiven || !equalValues(v, want))
 		lacksValue := !has && isGiven && p.when == nil
 		if hasOtherValue || lacksValue {
 			return false

@@ -33,7 +33,7 @@ func (s *Spec) crossing() *crossing {
 	}
 	c := &crossing{runs: 1, problems: 1}
 	for i, p := range s.Space.params {
-		if p.dist == Constant || p.dist == Derived {
+		if !p.isChosenByMethod() {
 			continue
 		}
 		size := min(p.gridSize(), maxCrossed+1)
@@ -121,7 +121,7 @@ func (p *Plan) problem(n int64) (*Plan, map[string]any, error) {
 	for _, start := range p.spec.Include {
 		elsewhere := slices.ContainsFunc(start.Space.params, func(q *param) bool {
 			v, is := separate[q.name()]
-			return is && q.dist == Constant && !same(sweeps.Whole(v), sweeps.Whole(q.values[0]))
+			return is && q.dist == Constant && !equalValues(v, q.values[0])
 		})
 		if !elsewhere {
 			s.Include = append(s.Include, start.pinned(values))
@@ -263,7 +263,7 @@ func (p *Plan) renumber(trials []*sweeps.Trial, size int64) int64 {
 func having(trials []*sweeps.Trial, values map[string]any) []*sweeps.Trial {
 	return slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool {
 		for name, want := range values {
-			if v, has := t.Params.Get(name); has && !same(sweeps.Whole(v), sweeps.Whole(want)) {
+			if v, has := t.Params.Get(name); has && !equalValues(v, want) {
 				return true
 			}
 		}

@@ -99,7 +99,7 @@ func (p *Plan) enqueued(e *evaluator, number int64) (sweeps.Params, error) {
 				e.set(i, v)
 				delete(values, q.name())
 				delete(values, q.path[0])
-			} else if q.dist != Constant && q.dist != Derived {
+			} else if q.isChosenByMethod() {
 				e.set(i, q.quantile(p.spread(i, number, try)))
 			}
 		}
@@ -221,7 +221,7 @@ func (p *Plan) extendSuggested(from *sweeps.Trial, changed map[string]any, param
 			return false, fmt.Errorf("%s=%s is outside the range that the trial defines (%s)\nhint: declare %[1]s in the parameters of the sweep",
 				s.Name, sweeps.FormatValue(v), r.describe().Text)
 		}
-		differs = differs || !same(sweeps.Whole(v), sweeps.Whole(s.Value))
+		differs = differs || !equalValues(v, s.Value)
 		params[s.Name] = v
 		delete(changed, s.Name)
 	}

@@ -109,7 +109,7 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 	return out, nil
 }
 
-func notFinite(p sweeps.Point) bool { return math.IsNaN(p.Value) || math.IsInf(p.Value, 0) }
+func notFinite(p sweeps.Point) bool { return sweeps.Diverged(p.Value) }
 
 // evaluator returns the function that computes the metric from one value of each input.
 func (m *derivedMetric) evaluator(params sweeps.Params) func([]sweeps.Point) (float64, error) {

@@ -1,7 +1,6 @@
 package spec
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -155,14 +154,7 @@ func (d *decoder) derivedMetrics(s *Spec) {
 }
 
 func (d *decoder) explainDerived(m *derivedMetric, err error) {
-	at, message := m.at, err.Error()
-	var fe *file.Error
-	if errors.As(err, &fe) {
-		message = fe.Message
-		if fe.Line == 1 {
-			at = m.placeAt(fe.Column)
-		}
-	}
+	at, message := m.locateError(err)
 	if message == "unexpected token EOF" {
 		message = "the expression is incomplete; hint: quote it if it has a colon or a comma in it"
 	}

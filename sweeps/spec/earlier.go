@@ -153,7 +153,7 @@ func (p *Plan) differences(params sweeps.Params) (names []string) {
 		v, has := params.Get(name)
 		w, should := want.Get(name)
 		presenceDiffers := has != should && derived
-		valueDiffers := has && should && !same(sweeps.Whole(v), sweeps.Whole(w))
+		valueDiffers := has && should && !equalValues(v, w)
 		if presenceDiffers || valueDiffers {
 			names = append(names, name)
 		}

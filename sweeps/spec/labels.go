@@ -74,10 +74,8 @@ func (d *decoder) labels(s *Spec, n *yaml.Node) Labels {
 		}
 		found[e.key] = label
 	}
-	wrong := slices.Clone(d.errs[before:])
-	d.errs = d.errs[:before]
-	if len(wrong) > 0 {
-		d.warned = append(d.warned, wrong...)
+	if len(d.errs) > before {
+		d.downgrade(before, "")
 		return nil
 	}
 	return found

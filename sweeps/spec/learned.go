@@ -73,7 +73,7 @@ func (r valueRange) choice(v any) int {
 	if i := slices.IndexFunc(r.Choices, func(c any) bool { return same(c, v) }); i >= 0 {
 		return i
 	}
-	return slices.IndexFunc(r.Choices, func(c any) bool { return same(sweeps.Whole(c), sweeps.Whole(v)) })
+	return slices.IndexFunc(r.Choices, func(c any) bool { return equalValues(c, v) })
 }
 
 // equals reports whether a suggestion has this range.

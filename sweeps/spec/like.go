@@ -48,7 +48,7 @@ func (p *param) near(v any) bool {
 		return true
 	}
 	values := slices.Concat(p.values, p.distinct, p.included)
-	if slices.ContainsFunc(values, func(own any) bool { return same(sweeps.Whole(own), sweeps.Whole(v)) }) {
+	if slices.ContainsFunc(values, func(own any) bool { return equalValues(own, v) }) {
 		return true
 	}
 	n := asNumber(v)

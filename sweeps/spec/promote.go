@@ -228,7 +228,7 @@ func (p *Plan) continueTrial(index int64, turn search.Turn, of, from, unresumed 
 	e := newEvaluator(p.spec.Space)
 	e.set(b.param, b.Rungs[turn.Rung])
 	for i, q := range p.spec.Space.params {
-		if q.dist == Constant || q.dist == Derived {
+		if !q.isChosenByMethod() {
 			continue
 		}
 		if q.couples != nil {

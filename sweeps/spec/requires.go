@@ -1,7 +1,6 @@
 package spec
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/expr-lang/expr"
 	"github.com/expr-lang/expr/ast"
-	"github.com/expr-lang/expr/file"
 	"github.com/expr-lang/expr/parser"
 	"github.com/expr-lang/expr/vm"
 	"go.yaml.in/yaml/v3"
@@ -154,14 +152,7 @@ func (x *expression) compileFor(env map[string]any) error {
 
 // explainRequirement reports an error of compiling a requirement.
 func (d *decoder) explainRequirement(x *expression, err error) {
-	at, message := x.at, err.Error()
-	var fe *file.Error
-	if errors.As(err, &fe) {
-		message = fe.Message
-		if fe.Line == 1 {
-			at = x.placeAt(fe.Column)
-		}
-	}
+	at, message := x.locateError(err)
 	switch name, unknown := strings.CutPrefix(message, "unknown name "); {
 	case unknown && nondeterministic[name] != "":
 		message = fmt.Sprintf("%s() is not available: a requirement must not depend on %s", name, nondeterministic[name])

@@ -80,6 +80,9 @@ func (p *param) countable() bool {
 // isComputed reports whether the file gives the parameter an expr. Zipped parameters are also Derived, but have listed values.
 func (p *param) isComputed() bool { return p.dist == Derived && p.row == nil }
 
+// isChosenByMethod reports whether the search method chooses the parameter's value.
+func (p *param) isChosenByMethod() bool { return p.dist != Constant && p.dist != Derived }
+
 // name is the path joined by dots.
 func (p *param) name() string { return strings.Join(p.path, ".") }
 
@@ -279,16 +282,7 @@ func (s *Space) assemble(values []any, known []bool) sweeps.Params {
 		if !known[i] || p.couples != nil || p.omitted {
 			continue
 		}
-		group := map[string]any(out)
-		for _, name := range p.path[:len(p.path)-1] {
-			sub, ok := group[name].(map[string]any)
-			if !ok {
-				sub = map[string]any{}
-				group[name] = sub
-			}
-			group = sub
-		}
-		group[p.path[len(p.path)-1]] = values[i]
+		setNested(map[string]any(out), p.path, values[i])
 	}
 	return out
 }

@@ -91,7 +91,7 @@ func (p *Plan) fixes(params sweeps.Params) bool {
 		if q.dist != Constant || isBudget {
 			continue
 		}
-		if v, has := params.Get(q.name()); has && !same(sweeps.Whole(v), sweeps.Whole(q.values[0])) {
+		if v, has := params.Get(q.name()); has && !equalValues(v, q.values[0]) {
 			return false
 		}
 	}

@@ -148,7 +148,7 @@ func undeclared(versions []stage, trials iter.Seq2[int64, sweeps.Params]) (names
 // declares reports whether the description of the parameter covers a value.
 func (p *param) declares(v any) bool {
 	among := func(values []any) bool {
-		return slices.ContainsFunc(values, func(w any) bool { return same(sweeps.Whole(v), sweeps.Whole(w)) })
+		return slices.ContainsFunc(values, func(w any) bool { return equalValues(v, w) })
 	}
 	switch x := asNumber(v); {
 	case among(p.included), p.rungs > 0:

@@ -229,3 +229,6 @@ func same(a, b any) bool {
 	}
 	return a == b
 }
+
+// equalValues is like same, but 4 equals 4.0.
+func equalValues(a, b any) bool { return same(sweeps.Whole(a), sweeps.Whole(b)) }
