@@ -55,6 +55,7 @@ const (
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
+// Compatibility: needed for releases up to 1d76eb96.
 type Release string
 
 // The releases that added features or that the API can tell apart.

@@ -45,6 +45,7 @@ func (h Hint) Warnings(trial int64) (list Warnings) {
 }
 
 // SweepWarnings is Warnings for the hint of a sweep, which released versions stored and sent with the trial's index in its text.
+// Compatibility: needed for releases up to 1d76eb96.
 func (h Hint) SweepWarnings() Warnings {
 	trial := int64(WholeSweep)
 	if _, err := fmt.Sscanf(h.Text, "trial %d:", &trial); err != nil {
@@ -55,6 +56,7 @@ func (h Hint) SweepWarnings() Warnings {
 }
 
 // Hint returns the first stored warning that is no predicate, as released clients expect it.
+// Compatibility: needed for releases up to 1d76eb96.
 func (l Warnings) Hint() Hint {
 	for _, w := range l {
 		if !w.Kind.IsPredicate() && w.Kind.Info().ClearedBy != 0 {
@@ -80,6 +82,7 @@ func ParseHint(s string) Hint {
 		return Hint{WarningKind(kind), text}
 	case s == "":
 		return Hint{}
+		// Compatibility: needed for releases up to 72a3007f.
 	case strings.Contains(s, "in doubt"):
 		return Hint{WarnDoubt, s}
 	case strings.Contains(s, "seems not to read"):

@@ -37,6 +37,7 @@ var (
 func AsName(text string) string { return reduce(norm.NFC.String(text), notInNames()) }
 
 // ASCIIName is the name under which the first release recorded a sweep that is called name today.
+// Compatibility: needed for releases up to 026a5fd.
 func ASCIIName(name string) string {
 	name = reduce(name, notASCII)
 	if name == "" {

@@ -32,6 +32,7 @@ const (
 	WarnEnvironment WarningKind = "environment"
 	WarnSnapshot    WarningKind = "snapshot"
 	WarnNotPrivate  WarningKind = "not-private"
+	// Compatibility: needed for releases up to 59b84696.
 	WarnWrongConfig WarningKind = "wrong-config"
 	WarnLinkedData  WarningKind = "linked-data"
 	WarnUnsearched  WarningKind = "unsearched"
@@ -73,10 +74,11 @@ const (
 	WarnUnreadable  WarningKind = "unreadable"
 	WarnNoChannel   WarningKind = "no-channel"
 
-	WarnFinalValue   WarningKind = "final-value"
-	WarnOtherCurve   WarningKind = "other-curve"
-	WarnShortened    WarningKind = "shortened"
-	WarnRepeated     WarningKind = "repeated"
+	WarnFinalValue WarningKind = "final-value"
+	WarnOtherCurve WarningKind = "other-curve"
+	WarnShortened  WarningKind = "shortened"
+	WarnRepeated   WarningKind = "repeated"
+	// Compatibility: needed for releases up to 59b84696.
 	WarnOldReading   WarningKind = "old-reading"
 	WarnMixedReading WarningKind = "mixed-reading"
 	WarnUnchecked    WarningKind = "unchecked"
@@ -90,7 +92,8 @@ const (
 	WarnBackup    WarningKind = "backup"
 	WarnGPUUsage  WarningKind = "gpu-usage"
 	WarnSilent    WarningKind = "silent"
-	WarnOther     WarningKind = "other"
+	// Compatibility: needed for releases up to 1d76eb96.
+	WarnOther WarningKind = "other"
 )
 
 // Level says where a warning is shown.

@@ -60,6 +60,7 @@ type History struct {
 	// Initial is how many points do not depend on results; 0 for [Spread].
 	Initial int
 	// MixesEarly lets TPE make a share of all proposals of a parallel search by [Bayes], as in the sweeps of earlier releases.
+	// Compatibility: needed for releases up to ea8ae682.
 	MixesEarly bool
 }
 

@@ -33,6 +33,7 @@ func (p *Plan) configurations(trials []*sweeps.Trial) [][]*sweeps.Trial {
 
 // earlierConfigurations groups the trials of a prior. The searches of earlier releases learn from each of them on its own.
 func (p *Plan) earlierConfigurations(trials []*sweeps.Trial) [][]*sweeps.Trial {
+	// Compatibility: needed for releases up to ea8ae682.
 	if p.spec.legacySearch {
 		return slices.Collect(slices.Chunk(trials, 1))
 	}

@@ -24,6 +24,7 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 		if err != nil {
 			return nil, nil, err
 		}
+		// Compatibility: needed for releases up to ea8ae682.
 		s.Space.exact = !slices.Contains(sw.Features, sweeps.FeatureRounding) || !s.Space.hasConditions()
 		if i > 0 {
 			s.Space.exact = last.Space.exact

@@ -90,6 +90,7 @@ func (s *Spec) findNeeds(given keyLookup) (n needs) {
 		}
 	}
 	// A worker that parses the file itself rejects these keys of metrics and parameters, and bayes without metric.
+	// Compatibility: needed for releases up to 91d8aa0.
 	hasResultRules := slices.ContainsFunc(s.Metrics, func(m sweeps.MetricRule) bool { return !m.Counting().Best() })
 	hasRoles := slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.role != "" })
 	if hasResultRules || hasRoles || (s.Method == Bayes && s.searchesFront) {
@@ -252,6 +253,7 @@ func featuresOf(sw *sweeps.Sweep) (list []sweeps.Feature) {
 
 // asStarted returns a sweep that lists no features as the newest release read it that explains its trials best. Such a sweep does not
 // record the release that started it.
+// Compatibility: needed for releases up to 1d76eb96.
 func asStarted(sw *sweeps.Sweep, trials []*sweeps.Trial) (best *sweeps.Sweep) {
 	most := 0
 	for _, r := range sweeps.Releases() {

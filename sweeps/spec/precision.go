@@ -14,9 +14,11 @@ func (s *Spec) Requirements() []sweeps.Requirement {
 	for _, f := range s.needs.worker {
 		list = append(list, workerFeature(f))
 	}
+	// Compatibility: needed for releases up to 59b84696.
 	if s.Config == sweeps.ConfigNamedOnly {
 		list = append(list, workerFeature(sweeps.FeatureSettings))
 	}
+	// Compatibility: needed for releases up to ba2a8d1e.
 	if s.Config == sweeps.ConfigExactOnly {
 		list = append(list, workerFeature(sweeps.FeatureDestinations))
 	}

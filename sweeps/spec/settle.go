@@ -60,6 +60,7 @@ func (p Phase) Seed(n int) (seed int64, ok bool) {
 func (s *Spec) Phases() func(sweeps.OriginKind, sweeps.Params) Phase {
 	seedName := s.SeedsToChange()[0]
 	return func(origin sweeps.OriginKind, params sweeps.Params) Phase {
+		// Compatibility: needed for releases up to ea8ae682.
 		lacksOrigin := origin == sweeps.OriginUnknown || (origin == "" && s.Trainer == Imported)
 		if s.Settle == nil || (origin != sweeps.OriginSettled && !lacksOrigin) {
 			return Planned
