@@ -21,7 +21,7 @@ type Pruner struct {
 	bands  []int // of a Hyperband rule
 	counts bool  // the rule is W&B's, which ignores steps
 	guard  *guard
-	// criteria decide which trials may stop a trial; see rivals.go.
+	// criteria decide which trials may stop a trial; see competitors.go.
 	criteria Criteria
 	trials   map[int64]*training
 	// ladder caches the sorted values of all trials that have reached a position. rungs are its keys, in order.

@@ -18,7 +18,7 @@ import (
 	"swath/sweeps"
 )
 
-// This file decodes derived metrics, the entries of metrics that have an expr. derive.go computes their values.
+// This file decodes derived metrics, the entries of metrics that have an expr. derivedseries.go computes their values.
 
 // paramsGroup is the optional prefix of parameters, as in queries.
 const paramsGroup = "params"

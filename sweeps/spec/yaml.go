@@ -14,7 +14,7 @@ import (
 	"swath/sweeps"
 )
 
-// This file turns YAML into values as W&B's service sees them; plain.go has the scalars. A date stays the string that
+// This file turns YAML into values as W&B's service sees them; yamlscalars.go has the scalars. A date stays the string that
 // the file has.
 
 // maxNodes limits a document after its aliases are expanded, so that a few lines of nested aliases cannot use up the

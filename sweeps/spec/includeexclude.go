@@ -17,7 +17,7 @@ import (
 // A partial point gives values to some of the parameters, and stands for all points with these values. Each item of
 // exclude is a partial point that becomes a constraint. Each item of include becomes a grid of its own, in which the
 // given parameters are fixed. The indices of these grids come after those of the file's own points, which stay as
-// they are. Methods other than grid begin with the points of include: see starts.go.
+// they are. Methods other than grid begin with the points of include: see initialtrials.go.
 
 // given is a parameter with a value in a partial point.
 type given struct {

@@ -21,7 +21,7 @@ func (p *Plan) lead(q *Plan) {
 	p.offset, p.shift = p.from, p.from
 }
 
-// leadBaseline makes a grid begin with its baseline. For the other methods, see starts.go.
+// leadBaseline makes a grid begin with its baseline. For the other methods, see initialtrials.go.
 func (p *Plan) leadBaseline() {
 	if p.spec.Baseline == nil || p.draws {
 		return
