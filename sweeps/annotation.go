@@ -30,20 +30,20 @@ type AnnotationChange struct {
 }
 
 const (
-	mostTag  = 64   // letters of a tag
-	mostNote = 4096 // bytes of a note
+	maxTagLength = 64   // letters of a tag
+	maxNoteBytes = 4096 // bytes of a note
 )
 
 // Check returns an error if a tag or the note cannot be recorded. Tags are words, so that a list of tags can be written with spaces
 // between them. They have no slash, so that they differ from the names of trials.
 func (c AnnotationChange) Check() error {
 	for _, tag := range append(slices.Clone(c.Add), c.Remove...) {
-		if tag == "" || strings.ContainsFunc(tag, isInvalidInTag) || utf8.RuneCountInString(tag) > mostTag {
-			return fmt.Errorf("%w: invalid tag %q; hint: use at most %d letters, digits and the characters -_.:", ErrInvalid, tag, mostTag)
+		if tag == "" || strings.ContainsFunc(tag, isInvalidInTag) || utf8.RuneCountInString(tag) > maxTagLength {
+			return fmt.Errorf("%w: invalid tag %q; hint: use at most %d letters, digits and the characters -_.:", ErrInvalid, tag, maxTagLength)
 		}
 	}
-	if c.Note != nil && (len(*c.Note) > mostNote || !utf8.ValidString(*c.Note)) {
-		return fmt.Errorf("%w: the note has %d bytes, but must be UTF-8 text of at most %d bytes", ErrInvalid, len(*c.Note), mostNote)
+	if c.Note != nil && (len(*c.Note) > maxNoteBytes || !utf8.ValidString(*c.Note)) {
+		return fmt.Errorf("%w: the note has %d bytes, but must be UTF-8 text of at most %d bytes", ErrInvalid, len(*c.Note), maxNoteBytes)
 	}
 	changesNothing := len(c.Add)+len(c.Remove) == 0 && c.Note == nil
 	if len(c.Indices) == 0 || changesNothing {

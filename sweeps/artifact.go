@@ -68,13 +68,13 @@ func (a Artifact) Series() string {
 
 // CompareArtifacts orders artifacts by trial, then by name in natural order: epoch-9 is before epoch-10.
 func CompareArtifacts(a, b Artifact) int {
-	return cmp.Or(cmp.Compare(a.Ref.Sweep, b.Ref.Sweep), cmp.Compare(a.Ref.Index, b.Ref.Index), compareCounted(a.Name, b.Name), cmp.Compare(a.Name, b.Name))
+	return cmp.Or(cmp.Compare(a.Ref.Sweep, b.Ref.Sweep), cmp.Compare(a.Ref.Index, b.Ref.Index), compareNatural(a.Name, b.Name), cmp.Compare(a.Name, b.Name))
 }
 
-// compareCounted compares texts in natural order: runs of digits compare as numbers.
-func compareCounted(a, b string) int {
+// compareNatural compares texts in natural order: runs of digits compare as numbers.
+func compareNatural(a, b string) int {
 	for a != "" && b != "" {
-		n, m := digits(a), digits(b)
+		n, m := countLeadingDigits(a), countLeadingDigits(b)
 		if n == 0 || m == 0 {
 			if a[0] != b[0] {
 				return cmp.Compare(a[0], b[0])
@@ -91,5 +91,5 @@ func compareCounted(a, b string) int {
 	return cmp.Compare(len(a), len(b))
 }
 
-// digits is how many digits a text begins with.
-func digits(s string) int { return len(s) - len(strings.TrimLeft(s, "0123456789")) }
+// countLeadingDigits is how many digits a text begins with.
+func countLeadingDigits(s string) int { return len(s) - len(strings.TrimLeft(s, "0123456789")) }

@@ -42,12 +42,12 @@ type Outdated struct {
 	Trials []int64
 	Files  []string
 	// Stopped has the trials that ran the newest files, but that early stopping ended while an outdated result counted.
-	Stopped []int64
-	rivals  map[string][]rival // by problem
+	Stopped     []int64
+	competitors map[string][]outdatedCompetitor // by problem
 }
 
-// rival is an outdated result with which early stopping has compared other trials.
-type rival struct {
+// outdatedCompetitor is an outdated result with which early stopping has compared other trials.
+type outdatedCompetitor struct {
 	*PrunerPart
 	files []string
 }
@@ -81,18 +81,18 @@ func CompareCode(states []CodeState) (found CodeComparison) {
 			continue
 		}
 		if isOutdated {
-			found.Version.add(s, changed.code)
+			found.Version.addResult(s, changed.code)
 		} else if len(changed.code) > 0 {
-			found.Others.add(s, changed.code)
+			found.Others.addResult(s, changed.code)
 		}
 		if len(changed.data) > 0 {
-			found.Data.add(s, changed.data)
+			found.Data.addResult(s, changed.data)
 		}
 	}
 	for _, o := range []*Outdated{&found.Version, &found.Others, &found.Data} {
 		slices.Sort(o.Trials)
 		o.Trials = slices.Compact(o.Trials)
-		o.addStopped(states)
+		o.addStoppedTrials(states)
 	}
 	return found
 }
@@ -103,23 +103,23 @@ func UncheckedData(project SourceText, attempts []CodeState) []string {
 	files := newFileHistory(attempts)
 	paths := files.undecidedData
 	for _, f := range project.Files {
-		if f.Role == FileOfData && slices.Contains(files.outputs, f.Path) && !files.digestsAfter[files.original(f.Digest)] {
+		if f.Role == FileOfData && slices.Contains(files.outputs, f.Path) && !files.digestsAfter[files.originalDigest(f.Digest)] {
 			paths = append(paths, f.Path)
 		}
 	}
 	return paths
 }
 
-func (o *Outdated) add(s CodeState, files []string) {
+func (o *Outdated) addResult(s CodeState, files []string) {
 	if s.Use == StateResult {
 		o.Trials = append(o.Trials, s.Trial)
 		o.addFiles(files)
 	}
 	if s.Pruner != nil {
-		if o.rivals == nil {
-			o.rivals = map[string][]rival{}
+		if o.competitors == nil {
+			o.competitors = map[string][]outdatedCompetitor{}
 		}
-		o.rivals[s.Pruner.Problem] = append(o.rivals[s.Pruner.Problem], rival{s.Pruner, files})
+		o.competitors[s.Pruner.Problem] = append(o.competitors[s.Pruner.Problem], outdatedCompetitor{s.Pruner, files})
 	}
 }
 
@@ -131,32 +131,32 @@ func (o *Outdated) addFiles(files []string) {
 	}
 }
 
-func (o *Outdated) addStopped(states []CodeState) {
+func (o *Outdated) addStoppedTrials(states []CodeState) {
 	for _, s := range states {
 		if _, isListed := slices.BinarySearch(o.Trials, s.Trial); isListed || s.Pruner == nil || s.Pruner.Stopped.IsZero() {
 			continue
 		}
-		at, rivals := s.Pruner.Stopped, o.rivals[s.Pruner.Problem]
-		hasCounted := func(r rival) bool { return r.From.Before(at) && (r.Until.IsZero() || r.Until.After(at)) }
+		at, rivals := s.Pruner.Stopped, o.competitors[s.Pruner.Problem]
+		hasCounted := func(r outdatedCompetitor) bool { return r.From.Before(at) && (r.Until.IsZero() || r.Until.After(at)) }
 		if i := slices.IndexFunc(rivals, hasCounted); i >= 0 {
 			o.Stopped = append(o.Stopped, s.Trial)
 			o.addFiles(rivals[i].files)
 		}
 	}
 	slices.Sort(o.Stopped)
-	o.rivals = nil
+	o.competitors = nil
 }
 
 type changedFiles struct{ code, data []string }
 
 // fileHistory has what all states together show about their files.
 type fileHistory struct {
-	recorded map[*SourceText]map[string]string // digests by path
-	varying  map[string]bool                   // the paths that are not the same everywhere, except those that trials write
-	isData   map[string]bool
-	grownOf  map[string]string // see FileChange.Grown
-	newest   map[string]string
-	compared map[*RunFiles]changedFiles // most attempts share theirs
+	recordedDigests    map[*SourceText]map[string]string // digests by path
+	varyingPaths       map[string]bool                   // the paths that are not the same everywhere, except those that trials write
+	isData             map[string]bool
+	digestBeforeGrowth map[string]string // see FileChange.Grown
+	newestDigests      map[string]string
+	changeCache        map[*RunFiles]changedFiles // most attempts share theirs
 
 	outputs       []string        // the paths that trials write
 	undecidedData []string        // trials may write it
@@ -165,8 +165,8 @@ type fileHistory struct {
 
 func newFileHistory(states []CodeState) *fileHistory {
 	h := &fileHistory{
-		recorded: map[*SourceText]map[string]string{}, varying: map[string]bool{}, isData: map[string]bool{},
-		grownOf: map[string]string{}, newest: map[string]string{}, compared: map[*RunFiles]changedFiles{},
+		recordedDigests: map[*SourceText]map[string]string{}, varyingPaths: map[string]bool{}, isData: map[string]bool{},
+		digestBeforeGrowth: map[string]string{}, newestDigests: map[string]string{}, changeCache: map[*RunFiles]changedFiles{},
 		digestsAfter: map[string]bool{},
 	}
 	first := map[string]string{}
@@ -175,37 +175,37 @@ func newFileHistory(states []CodeState) *fileHistory {
 			continue
 		}
 		for _, c := range s.Files.Changes {
-			h.varying[c.Path], h.digestsAfter[c.After] = true, true
-			if c.Grown != "" && h.original(c.Grown) != h.original(cmp.Or(c.After, c.Digest)) {
-				h.grownOf[h.original(c.Grown)] = cmp.Or(c.After, c.Digest)
+			h.varyingPaths[c.Path], h.digestsAfter[c.After] = true, true
+			if c.Grown != "" && h.originalDigest(c.Grown) != h.originalDigest(cmp.Or(c.After, c.Digest)) {
+				h.digestBeforeGrowth[h.originalDigest(c.Grown)] = cmp.Or(c.After, c.Digest)
 			}
 		}
-		if h.recorded[s.Sources] != nil {
+		if h.recordedDigests[s.Sources] != nil {
 			continue
 		}
-		h.recorded[s.Sources] = map[string]string{}
+		h.recordedDigests[s.Sources] = map[string]string{}
 		for _, f := range s.Sources.Files {
 			if mayBeOutput := f.Role == FileOfSnapshot && !f.Tracked; mayBeOutput || f.Role == FileOutside {
 				continue
 			}
-			h.recorded[s.Sources][f.Path], h.isData[f.Path] = f.Digest, f.Role == FileOfData
+			h.recordedDigests[s.Sources][f.Path], h.isData[f.Path] = f.Digest, f.Role == FileOfData
 			first[f.Path] = cmp.Or(first[f.Path], f.Digest)
 			if first[f.Path] != f.Digest {
-				h.varying[f.Path] = true
+				h.varyingPaths[f.Path] = true
 			}
 		}
 	}
 	h.outputs, h.undecidedData = h.writtenByTrials(states)
 	for _, file := range slices.Concat(h.outputs, h.undecidedData) {
-		delete(h.varying, file)
+		delete(h.varyingPaths, file)
 	}
 	return h
 }
 
-// original returns the digest that data had before it grew.
-func (h *fileHistory) original(digest string) string {
-	for h.grownOf[digest] != "" {
-		digest = h.grownOf[digest]
+// originalDigest returns the digest that data had before it grew.
+func (h *fileHistory) originalDigest(digest string) string {
+	for h.digestBeforeGrowth[digest] != "" {
+		digest = h.digestBeforeGrowth[digest]
 	}
 	return digest
 }
@@ -244,7 +244,7 @@ func (h *fileHistory) writtenByTrials(states []CodeState) (files, undecidedData 
 			writes[c.Path][c] = true
 		}
 	}
-	for file := range h.varying {
+	for file := range h.varyingPaths {
 		needed := 4
 		if h.isData[file] || slices.Contains([]string{".json", ".yaml", ".yml"}, path.Ext(file)) {
 			needed = 2
@@ -262,7 +262,7 @@ func (h *fileHistory) writtenByTrials(states []CodeState) (files, undecidedData 
 
 // changedSince returns the files that differ from the newest state that has them. It must be called with the states in their order.
 func (h *fileHistory) changedSince(s CodeState) changedFiles {
-	changed, known := h.compared[s.Files]
+	changed, known := h.changeCache[s.Files]
 	if known || s.Files == nil {
 		return changed
 	}
@@ -270,21 +270,21 @@ func (h *fileHistory) changedSince(s CodeState) changedFiles {
 	for _, c := range s.Files.Changes {
 		own[c.Path] = c
 	}
-	for file := range h.varying {
-		start := h.original(cmp.Or(own[file].Digest, h.recorded[s.Sources][file]))
+	for file := range h.varyingPaths {
+		start := h.originalDigest(cmp.Or(own[file].Digest, h.recordedDigests[s.Sources][file]))
 		if start == "" {
 			continue // the file is newer, so the attempt cannot have used it
 		}
-		end := h.original(cmp.Or(own[file].After, start))
-		h.newest[file] = cmp.Or(h.newest[file], end)
+		end := h.originalDigest(cmp.Or(own[file].After, start))
+		h.newestDigests[file] = cmp.Or(h.newestDigests[file], end)
 		switch {
-		case start == end && end == h.newest[file]:
+		case start == end && end == h.newestDigests[file]:
 		case h.isData[file]:
 			changed.data = append(changed.data, file)
 		default:
 			changed.code = append(changed.code, file)
 		}
 	}
-	h.compared[s.Files] = changed
+	h.changeCache[s.Files] = changed
 	return changed
 }

@@ -1,5 +1,5 @@
 // Package sweeps holds the records of swath: what a sweep, a trial and a worker are, and
-// which states they may be in. It is the bottom of the house: it imports nothing
+// which states they may be in. It is the lowest layer: it imports nothing
 // else of swath, knows no clock, disk or network, and everything it computes is a
 // function of its arguments. Package spec reads sweep files and computes their trials.
 //

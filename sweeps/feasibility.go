@@ -42,10 +42,10 @@ func (t *Trial) MetricRange(metric string) (last, low, high float64) {
 //
 // The zero value has no trials. It allocates nothing, because a scan keeps one for each configuration.
 type Feasibility struct {
-	complete  float64         // the largest violation of a complete trial
-	stopped   float64         // the same of a stopped trial
-	violators ConstraintCheck // the stopped trials that reported a violation, combined
-	recovered ConstraintSet
+	completeViolation    float64         // the largest violation of a complete trial
+	stoppedViolation     float64         // the same of a stopped trial
+	violators            ConstraintCheck // the stopped trials that reported a violation, combined
+	recoveredConstraints ConstraintSet
 
 	anyComplete bool
 }
@@ -55,9 +55,9 @@ func (f *Feasibility) Add(completion Completion, c ConstraintCheck) {
 	switch completion {
 	case CompletionFull:
 		f.anyComplete = true
-		f.complete = max(f.complete, c.Violation)
+		f.completeViolation = max(f.completeViolation, c.Violation)
 	case CompletionStopped:
-		f.stopped = max(f.stopped, c.Violation)
+		f.stoppedViolation = max(f.stoppedViolation, c.Violation)
 		if c.Violated != 0 {
 			f.violators.Violated |= c.Violated
 			f.violators.Violation = max(f.violators.Violation, c.Violation)
@@ -65,13 +65,13 @@ func (f *Feasibility) Add(completion Completion, c ConstraintCheck) {
 	default:
 		return
 	}
-	f.recovered |= c.Recovered
+	f.recoveredConstraints |= c.Recovered
 }
 
 // ViolatedBy reports whether a trial makes the configuration infeasible. All trials must have been added.
 func (f *Feasibility) ViolatedBy(completion Completion, c ConstraintCheck) bool {
 	if completion == CompletionStopped {
-		return c.Violated&^f.recovered != 0
+		return c.Violated&^f.recoveredConstraints != 0
 	}
 	return completion == CompletionFull && c.Violation > 0
 }
@@ -81,9 +81,9 @@ func (f *Feasibility) ViolatedBy(completion Completion, c ConstraintCheck) bool 
 func (f *Feasibility) Violation() float64 {
 	switch {
 	case !f.anyComplete:
-		return f.stopped
+		return f.stoppedViolation
 	case f.ViolatedBy(CompletionStopped, f.violators):
-		return max(f.complete, f.violators.Violation)
+		return max(f.completeViolation, f.violators.Violation)
 	}
-	return f.complete
+	return f.completeViolation
 }

@@ -68,10 +68,10 @@ const (
 	Release1d76eb9 Release = "1d76eb9"
 )
 
-// history has the features that each release added, oldest first. It is complete: later releases list their features.
-var history = []struct {
-	release Release
-	added   []Feature
+// releaseHistory has the features that each release added, oldest first. It is complete: later releases list their features.
+var releaseHistory = []struct {
+	release     Release
+	newFeatures []Feature
 }{
 	{Release026a5fd, nil},
 	{Releasefd32974, []Feature{"zip", "unique", "early_terminate", "warm_start", "${trial}"}},
@@ -93,7 +93,7 @@ func Features() []Feature {
 
 // Releases returns the releases that do not list their features, newest first.
 func Releases() (list []Release) {
-	for _, h := range slices.Backward(history) {
+	for _, h := range slices.Backward(releaseHistory) {
 		list = append(list, h.release)
 	}
 	return list
@@ -101,8 +101,8 @@ func Releases() (list []Release) {
 
 // Features returns the features of a release.
 func (r Release) Features() (list []Feature) {
-	for _, h := range history {
-		list = append(list, h.added...)
+	for _, h := range releaseHistory {
+		list = append(list, h.newFeatures...)
 		if h.release == r {
 			break
 		}

@@ -121,9 +121,9 @@ func (w Worker) Lacks(needs Resources) (asked, has string) {
 	case !needs.WantsGPU():
 		return "", ""
 	}
-	fit, most := needs.CountIn(w.GPUs), int64(0)
+	fit, maxGPUMemory := needs.CountIn(w.GPUs), int64(0)
 	for _, g := range w.GPUs {
-		most = max(most, g.Memory)
+		maxGPUMemory = max(maxGPUMemory, g.Memory)
 	}
 	n := needs.GPUCount()
 	switch {
@@ -137,10 +137,10 @@ func (w Worker) Lacks(needs Resources) (asked, has string) {
 		return fmt.Sprintf("gpus %d", n), fmt.Sprintf("%d that one process can use together", fit)
 	case n > 1:
 		return fmt.Sprintf("gpus %d with gpu_memory %s", n, bytesize.Format(needs.GPUMemory)), fmt.Sprintf("%d such", fit)
-	case most == 0:
+	case maxGPUMemory == 0:
 		return "gpu_memory " + bytesize.Format(needs.GPUMemory), "GPUs whose driver does not report their memory"
 	default:
-		return "gpu_memory " + bytesize.Format(needs.GPUMemory), bytesize.Format(most) + " on a GPU"
+		return "gpu_memory " + bytesize.Format(needs.GPUMemory), bytesize.Format(maxGPUMemory) + " on a GPU"
 	}
 }
 

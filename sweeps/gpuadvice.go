@@ -17,7 +17,7 @@ type ResourceUsage struct {
 	Points    int     // the number of GPU samples
 }
 
-// UsedBy sums up the points of the series in Usage.
+// UsedBy sums up the points of the series in UsageSeries.
 func UsedBy(points []Point) ResourceUsage {
 	sum := map[string]float64{}
 	n := map[string]float64{}
@@ -45,13 +45,13 @@ func UsedBy(points []Point) ResourceUsage {
 // measured for a while, and only if all of them agree.
 func Advise(trials []ResourceUsage) (advice []string) {
 	const (
-		enough = 6  // measurements of a trial
-		most   = 8  // trials on a GPU: more have hardly been tried
-		idle   = 50 // percent of the time
+		minSamples      = 6  // measurements of a trial
+		maxTrialsPerGPU = 8  // trials on a GPU: more have hardly been tried
+		maxUtilization  = 50 // percent of the time
 	)
 	// If the requests differ between trials, one share for all of them would be wrong.
 	otherRequests := slices.ContainsFunc(trials, func(u ResourceUsage) bool { return u.GPUs != 0 && u.GPUs != 1 })
-	trials = slices.DeleteFunc(slices.Clone(trials), func(u ResourceUsage) bool { return u.GPUs != 1 || u.Points < enough || math.IsNaN(u.GPU) })
+	trials = slices.DeleteFunc(slices.Clone(trials), func(u ResourceUsage) bool { return u.GPUs != 1 || u.Points < minSamples || math.IsNaN(u.GPU) })
 	if len(trials) == 0 {
 		return nil
 	}
@@ -65,15 +65,15 @@ func Advise(trials []ResourceUsage) (advice []string) {
 		size = min(size, u.GPUSize)
 		cores = min(cores, u.Cores)
 	}
-	if busiest > idle || busiest == 0 { // trials that never compute on their GPU would not gain from sharing it
+	if busiest > maxUtilization || busiest == 0 { // trials that never compute on their GPU would not gain from sharing it
 		return nil
 	}
 	// A tenth of the memory stays free: trials differ.
-	fit := int(min(most, 0.9*size/memory, 100/max(busiest, 1)))
+	fit := int(min(maxTrialsPerGPU, 0.9*size/memory, 100/max(busiest, 1)))
 	if measured := memory > 0 && size > 0; measured && fit > 1 && !otherRequests {
 		advice = append(advice, fmt.Sprintf("trials use %s of a GPU's %.0f GiB, at %.0f %% utilization, so %d would fit on one GPU; "+
 			"hint: set `resources: {gpus: %s}` in the sweep file, and give the workers enough slots",
-			gibibytes(memory), size, busiest, fit, share(fit)))
+			formatGiB(memory), size, busiest, fit, formatGPUShare(fit)))
 	}
 	if cores >= 0.9 {
 		advice = append(advice, fmt.Sprintf("the GPUs are idle %.0f %% of the time while the CPU is busy; hint: use more data loader workers, or do less preprocessing per step", 100-busiest))
@@ -81,10 +81,10 @@ func Advise(trials []ResourceUsage) (advice []string) {
 	return advice
 }
 
-// share is a part of a GPU so that n trials share one: 0.33 for three.
-func share(n int) string { return FormatValue(math.Floor(100/float64(n)) / 100) }
+// formatGPUShare is a part of a GPU so that n trials share one: 0.33 for three.
+func formatGPUShare(n int) string { return FormatValue(math.Floor(100/float64(n)) / 100) }
 
-func gibibytes(n float64) string {
+func formatGiB(n float64) string {
 	if n < 10 {
 		return fmt.Sprintf("%.1f", n)
 	}

@@ -76,9 +76,9 @@ func (h Hint) String() string {
 
 // ParseHint is the inverse of String. It also reads the text alone, as released versions write it. Only their words tell the kind.
 func ParseHint(s string) Hint {
-	kind, text, is := strings.Cut(strings.TrimPrefix(s, "["), "] ")
+	kind, text, ok := strings.Cut(strings.TrimPrefix(s, "["), "] ")
 	switch {
-	case is && s[0] == '[':
+	case ok && s[0] == '[':
 		return Hint{WarningKind(kind), text}
 	case s == "":
 		return Hint{}

@@ -6,7 +6,7 @@ import "time"
 type Imported struct {
 	ID     SweepID // drawn by the importing client, so that a repeated import is recognised
 	Name   string  // overrides the file's if not empty
-	Source []byte  // a sweep file that describes it; see the trainer Imported of package spec
+	Source []byte  // a sweep file that describes it; see spec.ImportedTrainer
 	File   string  // where the trials come from
 	Trials []ImportedTrial
 	// Warnings are those that the results had where they come from, with the indices of Trials.

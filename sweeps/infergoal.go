@@ -11,29 +11,29 @@ import (
 
 // This file tells from the names of metrics which direction is good, and which metric a user most likely cares about.
 
-// usual are words in the names of metrics that have the same goal everywhere.
-var usual = map[Goal]string{
+// goalWords are words in the names of metrics that have the same goal everywhere.
+var goalWords = map[Goal]string{
 	Minimize: " loss error err mse rmse mae mape nll perplexity ppl fid wer cer regret cost latency ",
 	Maximize: " acc accuracy top1 top5 auc auroc auprc f1 precision recall iou miou map ndcg mrr dice bleu rouge psnr ssim reward rew return r2 throughput ",
 }
 
 var (
-	camel    = lazyregexp.New(`([a-z])([A-Z])`) // where the next word of a name such as valAccuracy begins
-	wordless = lazyregexp.New(`[^\pL\pN]+`)
+	camelCaseBoundary = lazyregexp.New(`([a-z])([A-Z])`) // where the next word of a name such as valAccuracy begins
+	wordSeparator     = lazyregexp.New(`[^\pL\pN]+`)
 )
 
-// wordsOf returns the words of a metric's name in small letters.
-func wordsOf(metric string) []string {
-	return wordless().Split(strings.ToLower(camel().ReplaceAllString(metric, "${1}_$2")), -1)
+// metricNameWords returns the words of a metric's name in small letters.
+func metricNameWords(metric string) []string {
+	return wordSeparator().Split(strings.ToLower(camelCaseBoundary().ReplaceAllString(metric, "${1}_$2")), -1)
 }
 
 // InferGoal infers the goal from a metric's name, or returns an empty goal. The last recognized word decides, so accuracy_loss is
 // a loss.
 func InferGoal(metric string) (goal Goal) {
-	for _, word := range wordsOf(metric) {
+	for _, word := range metricNameWords(metric) {
 		for _, word := range []string{strings.TrimRight(word, "0123456789"), word} { // acc1, but also f1
 			for _, g := range []Goal{Minimize, Maximize} {
-				if word != "" && strings.Contains(usual[g], " "+word+" ") {
+				if word != "" && strings.Contains(goalWords[g], " "+word+" ") {
 					goal = g
 				}
 			}
@@ -42,13 +42,13 @@ func InferGoal(metric string) (goal Goal) {
 	return goal
 }
 
-// worthOn says what a metric is worth as an objective, by the data on which it was measured.
-var worthOn = map[datasplit.Split]int{datasplit.Validation: 8, datasplit.Test: 6, datasplit.Train: 0}
+// splitPriority says what a metric is worth as an objective, by the data on which it was measured.
+var splitPriority = map[datasplit.Split]int{datasplit.Validation: 8, datasplit.Test: 6, datasplit.Train: 0}
 
 // Family returns the first word of a metric's name that does not say on which data it was measured. Metrics with the same word belong together:
 // train_loss and test_loss, or d_x and d_g_z.
 func Family(metric string) string {
-	for _, word := range wordsOf(metric) {
+	for _, word := range metricNameWords(metric) {
 		if word != "" && datasplit.Of(word) == datasplit.None {
 			return word
 		}
@@ -59,33 +59,33 @@ func Family(metric string) string {
 // LikelyObjective returns the metric among some that a sweep is most likely about: the one of data that were not trained on, and rather a score than
 // a loss. Of equal metrics it is the one with the fewest words: reward, and not best_reward. It has no name if no metric's name tells its goal.
 func LikelyObjective(metrics []string) (o Objective) {
-	most := 0
-	place := func(name string) int {
-		words := wordsOf(name)
+	bestPriority := 0
+	tieBreaker := func(name string) int {
+		words := metricNameWords(name)
 		if slices.Contains(words, "loss") {
 			return 100 + len(words)
 		}
 		return len(words)
 	}
-	order := func(a, b string) int { return cmp.Or(cmp.Compare(place(a), place(b)), strings.Compare(a, b)) }
+	order := func(a, b string) int { return cmp.Or(cmp.Compare(tieBreaker(a), tieBreaker(b)), strings.Compare(a, b)) }
 	for _, name := range slices.SortedFunc(slices.Values(metrics), order) {
-		goal, worth := InferGoal(name), -1
+		goal, priority := InferGoal(name), -1
 		if goal == "" {
 			continue
 		}
-		for _, word := range wordsOf(name) {
-			if data, is := worthOn[datasplit.Of(word)]; is {
-				worth = max(worth, data)
+		for _, word := range metricNameWords(name) {
+			if data, ok := splitPriority[datasplit.Of(word)]; ok {
+				priority = max(priority, data)
 			}
 		}
-		if worth < 0 { // the name does not say on which data
-			worth = 2
+		if priority < 0 { // the name does not say on which data
+			priority = 2
 		}
 		if goal == Maximize {
-			worth++
+			priority++
 		}
-		if worth > most {
-			most, o = worth, Objective{Name: name, Goal: goal}
+		if priority > bestPriority {
+			bestPriority, o = priority, Objective{Name: name, Goal: goal}
 		}
 	}
 	return o

@@ -57,7 +57,7 @@ type PrintedResults struct {
 
 // Add notes the result of a trial, and reports whether that has changed anything.
 func (p *PrintedResults) Add(trial int64, k LineKind) bool {
-	const most = 100
+	const maxTrials = 100
 	switch at := slices.Index(p.Trials, trial); {
 	case at >= 0 && k.Rank != p.Rank: // it has run again
 		p.Trials = slices.Delete(slices.Clone(p.Trials), at, at+1)
@@ -66,7 +66,7 @@ func (p *PrintedResults) Add(trial int64, k LineKind) bool {
 		return false
 	case len(p.Trials) == 0 || k.Rank < p.Rank:
 		*p = PrintedResults{k.Rank, []int64{trial}}
-	case k.Rank == p.Rank && len(p.Trials) < most:
+	case k.Rank == p.Rank && len(p.Trials) < maxTrials:
 		p.Trials = append(slices.Clip(p.Trials), trial)
 	default:
 		return false

@@ -14,7 +14,7 @@ type Limit struct {
 	Bound  float64
 }
 
-// String returns the limit as a filter of results spells it.
+// String returns the constraint in the syntax of a filter.
 func (l Limit) String() string {
 	sign := "<"
 	if l.Least {
@@ -27,7 +27,7 @@ func (l Limit) String() string {
 }
 
 // Over says how far a value lies beyond the limit, as a share of the bound: 0.2 for 12 where 10 is allowed. A value that
-// keeps the limit has 0 or less. NaN lies beyond every limit, and so does the value of a metric that was not reported.
+// satisfies the constraint has 0 or less. NaN lies beyond every limit, and so does the value of a metric that was not reported.
 func (l Limit) Over(v float64) float64 {
 	share := (v - l.Bound) / max(math.Abs(l.Bound), math.SmallestNonzeroFloat64)
 	if l.Bound == 0 {
@@ -45,10 +45,10 @@ func (l Limit) Over(v float64) float64 {
 	return share
 }
 
-// Limits are the limits that the results of a trial must keep. A trial that breaks one is never the best trial.
+// Limits are the constraints that a trial's results must satisfy. A trial that violates one is never the best trial.
 type Limits []Limit
 
-// Violation says how far a trial breaks the limits: 0 if it keeps them, and infinity if it has not reported a metric. Trials
+// Violation says how far a trial violates the constraints: 0 if it satisfies them, and infinity if it has not reported a metric. Trials
 // with a smaller violation rank first. value returns the last value of a metric, or NaN.
 func (list Limits) Violation(value func(metric string) float64) (sum float64) {
 	for i := range list {
@@ -57,7 +57,7 @@ func (list Limits) Violation(value func(metric string) float64) (sum float64) {
 	return sum
 }
 
-// Broken names the limits that a trial breaks. A metric that was not reported counts once the trial has ended.
+// Broken names the constraints that a trial violates. A metric that was not reported counts once the trial has ended.
 func (list Limits) Broken(value func(metric string) float64, ended bool) (names []string) {
 	for _, l := range list {
 		switch v := value(l.Metric); {
@@ -70,7 +70,7 @@ func (list Limits) Broken(value func(metric string) float64, ended bool) (names 
 	return names
 }
 
-// String lists the limits.
+// String lists the constraints.
 func (list Limits) String() string {
 	texts := make([]string, len(list))
 	for i, l := range list {

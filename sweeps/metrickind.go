@@ -73,7 +73,7 @@ var speedWords = strings.Fields("time runtime elapsed duration eta second second
 // IsSpeed reports whether a metric's name is that of a time or a rate.
 func IsSpeed(metric string) bool {
 	isSpeed := func(word string) bool { return slices.Contains(speedWords, word) }
-	words := wordsOf(metric)
+	words := metricNameWords(metric)
 	last := words[len(words)-1]
 	if strings.HasSuffix(metric, "/s") || isSpeed(last) {
 		return true
@@ -83,7 +83,7 @@ func IsSpeed(metric string) bool {
 
 // IsTestScore reports whether a metric's name is that of a score on the test data.
 func IsTestScore(metric string) bool {
-	words := wordsOf(metric)
+	words := metricNameWords(metric)
 	return (slices.Contains(words, "test") || slices.Contains(words, "testing")) && !IsSpeed(metric)
 }
 
@@ -97,7 +97,7 @@ func Relevance(metric string) (rank int) {
 		rank = 6
 	case strings.HasPrefix(metric, FinalPrefix):
 		rank = 4
-	case slices.ContainsFunc(wordsOf(metric), func(word string) bool { return worthOn[datasplit.Of(word)] > 0 }):
+	case slices.ContainsFunc(metricNameWords(metric), func(word string) bool { return splitPriority[datasplit.Of(word)] > 0 }):
 		rank = 2
 	}
 	if InferGoal(metric) != "" {

@@ -38,7 +38,7 @@ var (
 
 // EvidenceOfMetric classifies the name of a column or of a printed number.
 func EvidenceOfMetric(name string) NameEvidence {
-	words := slices.DeleteFunc(wordsOf(name), func(word string) bool { return word == "" })
+	words := slices.DeleteFunc(metricNameWords(name), func(word string) bool { return word == "" })
 	if len(words) == 0 {
 		return NamesNothing
 	}
@@ -68,6 +68,6 @@ func EvidenceOfMetric(name string) NameEvidence {
 
 // Quantity returns what a metric measures, without the data split: train_top5_acc and val/top5_acc have the same quantity.
 func Quantity(metric string) string {
-	words := slices.DeleteFunc(wordsOf(metric), func(word string) bool { return word == "" || datasplit.Of(word) != datasplit.None })
+	words := slices.DeleteFunc(metricNameWords(metric), func(word string) bool { return word == "" || datasplit.Of(word) != datasplit.None })
 	return strings.Join(words, "_")
 }

@@ -42,7 +42,7 @@ func (t *Trial) RunsOn(id WorkerID) bool {
 }
 
 // Joint returns how an attempt ended that has ended on all of its machines. If the first machine's program finished, or was
-// cancelled alone, that counts. Otherwise the cause is the most telling failure: the loss of a machine explains the failures
+// cancelled alone, that counts. Otherwise the cause is the likeliest root cause: the loss of a machine explains the failures
 // of the others. Machines that were only stopped because of the others do not count.
 func (t *Trial) Joint() Outcome {
 	first := t.Machines[0].Outcome
@@ -60,29 +60,29 @@ func (t *Trial) Joint() Outcome {
 	}
 	slices.SortStableFunc(failed, func(i, j int) int {
 		a, b := t.Machines[i], t.Machines[j]
-		if c := telling(b.Outcome.Class) - telling(a.Outcome.Class); c != 0 {
+		if c := rootCauseRank(b.Outcome.Class) - rootCauseRank(a.Outcome.Class); c != 0 {
 			return c
 		}
 		return a.Ended.Compare(b.Ended)
 	})
 	out := t.Machines[failed[0]].Outcome
-	var told []string
+	var messages []string
 	for _, i := range failed {
-		who, what := "worker "+t.Machines[i].Name, t.Machines[i].Outcome.Describe()
-		if !strings.HasPrefix(what, who+" ") {
-			what = who + ": " + what
+		worker, message := "worker "+t.Machines[i].Name, t.Machines[i].Outcome.Describe()
+		if !strings.HasPrefix(message, worker+" ") {
+			message = worker + ": " + message
 		}
-		told = append(told, fmt.Sprintf("machine %d of %d, %s", i+1, len(t.Machines), what))
+		messages = append(messages, fmt.Sprintf("machine %d of %d, %s", i+1, len(t.Machines), message))
 	}
-	out.Message = strings.Join(told[:min(len(told), maxTold)], "; ")
+	out.Message = strings.Join(messages[:min(len(messages), maxListedFailures)], "; ")
 	return out
 }
 
-// maxTold is of how many machines an outcome's message tells.
-const maxTold = 3
+// maxListedFailures limits the machines that an outcome's message lists.
+const maxListedFailures = 3
 
-// telling orders the classes of failures by how likely they are the cause of the other machines' failures.
-func telling(c Class) int {
+// rootCauseRank orders the classes of failures by how likely they are the cause of the other machines' failures.
+func rootCauseRank(c Class) int {
 	switch c {
 	case ClassLost:
 		return 3

@@ -73,8 +73,8 @@ func Quoted(s string) string {
 var (
 	plainWord = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_./@-]*$`)
 	// linePart matches what has a meaning in a line in user-facing syntax: the value, another number, and spaces.
-	linePart = lazyregexp.New(`[ \t]*(?:\{\}|#)[ \t]*|[ \t]+`)
-	isWord   = lazyregexp.New(`\pL`)
+	linePart  = lazyregexp.New(`[ \t]*(?:\{\}|#)[ \t]*|[ \t]+`)
+	anyLetter = lazyregexp.New(`\pL`)
 )
 
 // LinePattern returns the regular expression for a printed line, or a part of one, in which {} stands for the value and # for any other
@@ -100,7 +100,7 @@ func LinePattern(read string) string {
 		from = at[1]
 	}
 	b.WriteString(regexp.QuoteMeta(read[from:]))
-	if !isWord().MatchString(read) {
+	if !anyLetter().MatchString(read) {
 		return `^` + b.String() + `[ \t]*$`
 	}
 	return `(?:^|[^\pL\d_.])` + b.String() + `(?:$|[^\pL\d_])`

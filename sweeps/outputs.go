@@ -10,20 +10,20 @@ type Outputs []string
 
 // Covers reports whether a clean path with slashes is an output, or is inside one.
 func (o Outputs) Covers(name string) bool {
-	return o.compare(name, func(patternParts, nameParts int) bool { return patternParts <= nameParts })
+	return o.matchesPrefix(name, func(patternParts, nameParts int) bool { return patternParts <= nameParts })
 }
 
 // Below reports whether an output may be inside the directory at a clean path with slashes.
 func (o Outputs) Below(dir string) bool {
-	return o.compare(dir, func(patternParts, nameParts int) bool { return patternParts > nameParts })
+	return o.matchesPrefix(dir, func(patternParts, nameParts int) bool { return patternParts > nameParts })
 }
 
-// compare reports whether a pattern of a suitable length matches a path in all elements that both have.
-func (o Outputs) compare(name string, suits func(patternParts, nameParts int) bool) bool {
+// matchesPrefix reports whether a pattern of a suitable length matches a path in all elements that both have.
+func (o Outputs) matchesPrefix(name string, acceptsLength func(patternParts, nameParts int) bool) bool {
 	names := strings.Split(name, "/")
 	for _, pattern := range o {
 		parts := strings.Split(pattern, "/")
-		matches := suits(len(parts), len(names))
+		matches := acceptsLength(len(parts), len(names))
 		for i := 0; matches && i < min(len(parts), len(names)); i++ {
 			matches, _ = path.Match(parts[i], names[i]) // the sweep file has only valid patterns
 			matches = matches && (names[i] == "..") == (parts[i] == "..")

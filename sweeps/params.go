@@ -152,7 +152,7 @@ func Canonical(v any) (any, error) {
 	case int:
 		return int64(v), nil
 	case float64:
-		return finite(v)
+		return requireFinite(v)
 	case json.Number:
 		if n, err := strconv.ParseInt(v.String(), 10, 64); err == nil {
 			return n, nil
@@ -161,7 +161,7 @@ func Canonical(v any) (any, error) {
 		if err != nil {
 			return nil, fmt.Errorf("number %s is out of range", v)
 		}
-		return finite(f)
+		return requireFinite(f)
 	case []any:
 		out := make([]any, len(v))
 		for i, x := range v {
@@ -186,7 +186,7 @@ func Canonical(v any) (any, error) {
 	return nil, fmt.Errorf("a %T cannot be a parameter's value", v)
 }
 
-func finite(f float64) (any, error) {
+func requireFinite(f float64) (any, error) {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return nil, fmt.Errorf("%v cannot be a parameter's value", f)
 	}
@@ -204,7 +204,7 @@ func Whole(v any) any {
 }
 
 // AppendJSON appends the canonical JSON of a value, as [Params.JSON] writes it.
-func AppendJSON(b []byte, v any) []byte { return AppendValue(b, v, appendExact) }
+func AppendJSON(b []byte, v any) []byte { return AppendValue(b, v, appendFloatLiteral) }
 
 // AppendPoint appends the JSON of a value as a point of a space: an integral float is written as an
 // integer, so equal points have equal bytes. It is what a [TrialID] hashes.
@@ -213,12 +213,12 @@ func AppendPoint(b []byte, v any) []byte {
 		if n, ok := Whole(f).(int64); ok {
 			return strconv.AppendInt(b, n, 10)
 		}
-		return appendExact(b, f)
+		return appendFloatLiteral(b, f)
 	})
 }
 
-// appendExact writes a float so that it is read as a float again, also 4.0.
-func appendExact(b []byte, f float64) []byte {
+// appendFloatLiteral writes a float so that it is read as a float again, also 4.0.
+func appendFloatLiteral(b []byte, f float64) []byte {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return append(b, "null"...)
 	}

@@ -37,11 +37,11 @@ func (p Params) Text(names []string) string {
 // ValueText formats a parameter's value for reading. It rounds a computed number, but keeps the digits that distinguish it from the values
 // beside it. Text that is meant to be copied needs [FormatValue].
 func ValueText(v any, beside ...any) string {
-	f, is := v.(float64)
-	if !is {
+	f, ok := v.(float64)
+	if !ok {
 		return FormatValue(v)
 	}
-	if rounded(f, writtenDigits) == f {
+	if roundToDigits(f, writtenDigits) == f {
 		return numberText(f)
 	}
 	digits := shownDigits
@@ -49,16 +49,16 @@ func ValueText(v any, beside ...any) string {
 		digits = int(math.Log10(abs)) + 1
 	}
 	isConfused := func(other any) bool {
-		g, is := other.(float64)
+		g, ok := other.(float64)
 		if n, isInt := other.(int64); isInt {
-			g, is = float64(n), true
+			g, ok = float64(n), true
 		}
-		return is && g != f && math.Abs(g-f) <= math.Abs(f)/1000 && rounded(g, digits) == rounded(f, digits)
+		return ok && g != f && math.Abs(g-f) <= math.Abs(f)/1000 && roundToDigits(g, digits) == roundToDigits(f, digits)
 	}
 	for digits < exactDigits && slices.ContainsFunc(beside, isConfused) {
 		digits++
 	}
-	return numberText(rounded(f, digits))
+	return numberText(roundToDigits(f, digits))
 }
 
 func numberText(f float64) string {
@@ -84,7 +84,7 @@ func ValueTexts(values []any) []string {
 	texts := make([]string, len(values))
 	for i, v := range values {
 		var neighbors []any
-		if f, is := v.(float64); is {
+		if f, ok := v.(float64); ok {
 			at, _ := slices.BinarySearch(sorted, f)
 			neighbors = []any{sorted[max(at-1, 0)], sorted[min(at+1, len(sorted)-1)]}
 		}
@@ -93,7 +93,7 @@ func ValueTexts(values []any) []string {
 	return texts
 }
 
-func rounded(f float64, digits int) float64 {
+func roundToDigits(f float64, digits int) float64 {
 	r, err := strconv.ParseFloat(strconv.FormatFloat(f, 'e', digits-1, 64), 64)
 	if err != nil { // the largest numbers round to infinity
 		return f

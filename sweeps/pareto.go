@@ -20,7 +20,7 @@ func (g Goal) Cost(value float64) float64 {
 // ascending. A point with a cost that is NaN is on no front.
 //
 // Two costs take n log n steps. More costs take up to n steps for each point of a front.
-func Fronts(costs [][]float64, most int) [][]int {
+func Fronts(costs [][]float64, maxFronts int) [][]int {
 	var order []int
 	for i, c := range costs {
 		if !slices.ContainsFunc(c, math.IsNaN) {
@@ -32,7 +32,7 @@ func Fronts(costs [][]float64, most int) [][]int {
 	var fronts [][]int
 	for _, i := range order {
 		at, _ := slices.BinarySearchFunc(fronts, costs[i], func(front []int, c []float64) int {
-			if dominated(costs, front, c) {
+			if isDominated(costs, front, c) {
 				return -1
 			}
 			return 1
@@ -40,7 +40,7 @@ func Fronts(costs [][]float64, most int) [][]int {
 		switch {
 		case at < len(fronts):
 			fronts[at] = append(fronts[at], i)
-		case most == 0 || at < most:
+		case maxFronts == 0 || at < maxFronts:
 			fronts = append(fronts, []int{i})
 		}
 	}
@@ -50,11 +50,11 @@ func Fronts(costs [][]float64, most int) [][]int {
 	return fronts
 }
 
-// dominated reports whether a point of the front dominates c. The points of the front must be in the order in which
+// isDominated reports whether a point of the front dominates c. The points of the front must be in the order in which
 // Fronts sorts them.
-func dominated(costs [][]float64, front []int, c []float64) bool {
+func isDominated(costs [][]float64, front []int, c []float64) bool {
 	for k := len(front) - 1; k >= 0; k-- {
-		if other := costs[front[k]]; below(other, c) && !slices.Equal(other, c) {
+		if other := costs[front[k]]; weaklyDominates(other, c) && !slices.Equal(other, c) {
 			return true
 		}
 		if len(c) <= 2 { // the second cost falls along a front, so its last point decides
@@ -64,8 +64,8 @@ func dominated(costs [][]float64, front []int, c []float64) bool {
 	return false
 }
 
-// below reports whether no cost of a point is higher than that of another.
-func below(a, b []float64) bool {
+// weaklyDominates reports whether no cost of a point is higher than that of another.
+func weaklyDominates(a, b []float64) bool {
 	for i := range a {
 		if a[i] > b[i] {
 			return false

@@ -9,7 +9,7 @@ import (
 
 // slowFronts peels off the points that nothing left dominates.
 func slowFronts(costs [][]float64) (fronts [][]int) {
-	dominates := func(a, b []float64) bool { return below(a, b) && !slices.Equal(a, b) }
+	dominates := func(a, b []float64) bool { return weaklyDominates(a, b) && !slices.Equal(a, b) }
 	var left []int
 	for i, c := range costs {
 		if !slices.ContainsFunc(c, math.IsNaN) {

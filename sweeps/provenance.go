@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Provenance describes what an attempt ran, and where. It is immutable after Identify, because most attempts of a sweep on a
+// Provenance describes what an attempt ran, and where. It is immutable after ComputeID, because most attempts of a sweep on a
 // worker share one Provenance.
 type Provenance struct {
 	ID string `json:"id,omitempty"` // a digest of the other fields; see Identify
@@ -80,14 +80,14 @@ type PastAttempt struct {
 	Run            *Provenance // nil if it is not known
 }
 
-// maxPast bounds the past attempts in a trial's record: a trial that is preempted again and again has many.
-const maxPast = 50
+// maxPastAttempts bounds the past attempts in a trial's record: a trial that is preempted again and again has many.
+const maxPastAttempts = 50
 
 // BeginAttempt prepares the record for the next attempt. If the latest attempt has ended, it moves to Past. An attempt that was
 // returned before it started is not kept.
 func (t *Trial) BeginAttempt() {
 	if t.Attempt > 0 && !t.Ended.IsZero() && !(t.Started.IsZero() && t.Outcome.Class == ClassPreempted) {
-		past := t.Past[max(0, len(t.Past)+1-maxPast):]
+		past := t.Past[max(0, len(t.Past)+1-maxPastAttempts):]
 		t.Past = append(slices.Clip(past), PastAttempt{t.Attempt, t.WorkerName, t.Started, t.Ended, t.Outcome, t.Run})
 	}
 	t.Attempt++
@@ -108,8 +108,8 @@ func SameCode(a, b string) bool {
 	}
 	return a == b || !slices.ContainsFunc(strings.Fields(b), func(part string) bool {
 		name := strings.LastIndex(part, ":") + 1
-		digest, is := known[part[:name]]
-		return is && digest != part[name:]
+		digest, ok := known[part[:name]]
+		return ok && digest != part[name:]
 	})
 }
 
@@ -175,15 +175,15 @@ func (t *Trial) Code() string {
 	return t.Run.Code
 }
 
-// maxCodes bounds the versions that a sweep's record has: two are enough to warn.
-const maxCodes = 8
+// maxCodeVersions bounds the versions that a sweep's record has: two are enough to warn.
+const maxCodeVersions = 8
 
 // NoteCode records the version of the program that an attempt ran, and reports whether the version is new to the
 // sweep.
 func (s *Sweep) NoteCode(code string) bool {
 	submitted := SameCode(s.Code.Version, code) // then the files that parameters name make no difference
 	isEquivalent := func(ran string) bool { return ran == code || (submitted && SameCode(ran, code)) }
-	if code == "" || len(s.Codes) >= maxCodes || slices.ContainsFunc(s.Codes, isEquivalent) {
+	if code == "" || len(s.Codes) >= maxCodeVersions || slices.ContainsFunc(s.Codes, isEquivalent) {
 		return false
 	}
 	s.Codes = append(slices.Clip(s.Codes), code)

@@ -30,10 +30,10 @@ func TestFollowRemembersAttempts(t *testing.T) {
 	if copied.Past[1].Attempt != 3 || tr.Past[1].Run.ID != "3" {
 		t.Error("copies share what comes later")
 	}
-	for range 2 * maxPast {
+	for range 2 * maxPastAttempts {
 		end(ClassPreempted, true)
 	}
-	if n := len(tr.Past); n != maxPast || tr.Past[n-1].Attempt != tr.Attempt-1 {
+	if n := len(tr.Past); n != maxPastAttempts || tr.Past[n-1].Attempt != tr.Attempt-1 {
 		t.Errorf("it remembers %d attempts, the last %d of %d", n, tr.Past[n-1].Attempt, tr.Attempt)
 	}
 }
@@ -52,10 +52,10 @@ func TestNoteCode(t *testing.T) {
 	if len(named.Codes) != 2 {
 		t.Errorf("an edited file and two others are the versions %q", named.Codes)
 	}
-	for i := range 2 * maxCodes {
+	for i := range 2 * maxCodeVersions {
 		s.NoteCode(fmt.Sprint(i))
 	}
-	if len(s.Codes) != maxCodes {
+	if len(s.Codes) != maxCodeVersions {
 		t.Errorf("a sweep remembers %d versions", len(s.Codes))
 	}
 }

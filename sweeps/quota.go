@@ -84,7 +84,7 @@ func FirstDay(span string, now time.Time) (string, error) {
 	case "all":
 		return "", nil
 	}
-	if days, is := strings.CutSuffix(span, "d"); is {
+	if days, ok := strings.CutSuffix(span, "d"); ok {
 		if n, err := strconv.Atoi(days); err == nil && n > 0 && n < 1e6 {
 			return DayOf(now.AddDate(0, 0, 1-n)), nil
 		}

@@ -49,8 +49,8 @@ func TrialStates() []TrialState {
 	return []TrialState{TrialPending, TrialRunning, TrialFinished, TrialFailed, TrialCancelled}
 }
 
-// trialMoves is the transition table: the states that each state may move to.
-var trialMoves = map[TrialState][]TrialState{
+// trialTransitions is the transition table: the states that each state may move to.
+var trialTransitions = map[TrialState][]TrialState{
 	TrialPending:   {TrialRunning, TrialCancelled, TrialFailed}, // failed if its request is invalid or can never be met
 	TrialRunning:   {TrialFinished, TrialFailed, TrialPending, TrialCancelled},
 	TrialFinished:  {TrialPending, TrialCancelled},
@@ -65,11 +65,11 @@ func (s TrialState) Terminal() bool {
 }
 
 // CanMove reports whether the transition table has the edge s → to.
-func (s TrialState) CanMove(to TrialState) bool { return slices.Contains(trialMoves[s], to) }
+func (s TrialState) CanMove(to TrialState) bool { return slices.Contains(trialTransitions[s], to) }
 
 // ParseTrialState returns the state that s names.
 func ParseTrialState(s string) (TrialState, error) {
-	if _, ok := trialMoves[TrialState(s)]; !ok {
+	if _, ok := trialTransitions[TrialState(s)]; !ok {
 		return "", fmt.Errorf("unknown trial state %q; hint: use one of %v", s, TrialStates())
 	}
 	return TrialState(s), nil
@@ -101,7 +101,7 @@ func SweepStates() []SweepState {
 	return []SweepState{SweepRunning, SweepPaused, SweepCancelling, SweepFinished, SweepCancelled}
 }
 
-var sweepMoves = map[SweepState][]SweepState{
+var sweepTransitions = map[SweepState][]SweepState{
 	SweepRunning:    {SweepPaused, SweepFinished, SweepCancelling, SweepCancelled},
 	SweepPaused:     {SweepRunning, SweepFinished, SweepCancelling, SweepCancelled},
 	SweepCancelling: {SweepCancelled},
@@ -113,11 +113,11 @@ var sweepMoves = map[SweepState][]SweepState{
 func (s SweepState) Terminal() bool { return s == SweepFinished || s == SweepCancelled }
 
 // CanMove reports whether the transition table has the edge s → to.
-func (s SweepState) CanMove(to SweepState) bool { return slices.Contains(sweepMoves[s], to) }
+func (s SweepState) CanMove(to SweepState) bool { return slices.Contains(sweepTransitions[s], to) }
 
 // ParseSweepState returns the state that s names.
 func ParseSweepState(s string) (SweepState, error) {
-	if _, ok := sweepMoves[SweepState(s)]; !ok {
+	if _, ok := sweepTransitions[SweepState(s)]; !ok {
 		return "", fmt.Errorf("unknown sweep state %q; hint: use one of %v", s, SweepStates())
 	}
 	return SweepState(s), nil

@@ -18,8 +18,8 @@ func TestTrialStates(t *testing.T) {
 		"cancelled": "pending finished",
 	}
 	terminal := []TrialState{"finished", "failed", "cancelled"}
-	if len(TrialStates()) != len(moves) || len(trialMoves) != len(moves) {
-		t.Fatalf("%d states listed, %d in the table, %d here", len(TrialStates()), len(trialMoves), len(moves))
+	if len(TrialStates()) != len(moves) || len(trialTransitions) != len(moves) {
+		t.Fatalf("%d states listed, %d in the table, %d here", len(TrialStates()), len(trialTransitions), len(moves))
 	}
 	for _, from := range TrialStates() {
 		if got, err := ParseTrialState(string(from)); got != from || err != nil {
@@ -53,8 +53,8 @@ func TestSweepStates(t *testing.T) {
 		"cancelled":  "running",
 	}
 	terminal := []SweepState{"finished", "cancelled"}
-	if len(SweepStates()) != len(moves) || len(sweepMoves) != len(moves) {
-		t.Fatalf("%d states listed, %d in the table, %d here", len(SweepStates()), len(sweepMoves), len(moves))
+	if len(SweepStates()) != len(moves) || len(sweepTransitions) != len(moves) {
+		t.Fatalf("%d states listed, %d in the table, %d here", len(SweepStates()), len(sweepTransitions), len(moves))
 	}
 	for _, from := range SweepStates() {
 		if got, err := ParseSweepState(string(from)); got != from || err != nil {

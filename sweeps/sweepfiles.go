@@ -61,7 +61,7 @@ type SweepFiles struct {
 	Sweep   SweepID    `json:"sweep"`
 	Unsent  []Unsent   `json:"unsent,omitempty"`
 	Evicted []Eviction `json:"evicted,omitempty"`
-	// RankingVersion identifies the ranking rules of the release that recorded the oldest of Unsent.
+	// RankingVersion identifies the ranking rules of the release that recorded the oldest of UnsentCheckpoints.
 	RankingVersion int `json:"ranking_version,omitempty"`
 	// BestEpochs has, with keep_best, the best checkpoint of each trial that is not beaten.
 	BestEpochs    []KeptCheckpoint `json:"best_epochs,omitempty"`

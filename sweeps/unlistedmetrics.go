@@ -70,8 +70,8 @@ func (s *Span) Add(p Point) {
 	s.Last = p.Step
 }
 
-// gap returns the mean distance between the steps of a curve with several points.
-func (s Span) gap() float64 { return float64(s.Last-s.First) / float64(s.Count-1) }
+// meanStepGap returns the mean distance between the steps of a curve with several points.
+func (s Span) meanStepGap() float64 { return float64(s.Last-s.First) / float64(s.Count-1) }
 
 // OffsetFrom returns what to add to a step of another curve to get the same epoch in this one. If a script numbers its epochs from 0, a
 // metric on a line without the epoch still counts its values from 1.
@@ -109,10 +109,10 @@ func ValueAt(curve iter.Seq[Point], objective Span, step int64) (at Point, ok bo
 	switch {
 	case own.Count <= 1 || objective.Count <= 1:
 		return last, own.Count > 0
-	case float64(own.Last-objective.Last) > objective.gap():
+	case float64(own.Last-objective.Last) > objective.meanStepGap():
 		return at, false
-	case float64(objective.Last-own.Last) > own.gap():
+	case float64(objective.Last-own.Last) > own.meanStepGap():
 		return at, own.Last == step // the script evaluates only when the objective improves
 	}
-	return at, ok && float64(step-at.Step) <= 2*own.gap()
+	return at, ok && float64(step-at.Step) <= 2*own.meanStepGap()
 }

@@ -16,7 +16,7 @@ var Usage = []struct{ Name, Unit, About string }{
 	{UsageGPUSize, "GiB", "total memory of a GPU assigned to the trial"},
 }
 
-// The names of the series in Usage.
+// The names of the series in UsageSeries.
 const (
 	UsagePrefix    = "system"
 	UsageCPU       = UsagePrefix + ".cpu"
@@ -30,7 +30,7 @@ const (
 	UsageGPUSize   = UsagePrefix + ".gpu_size"
 )
 
-// IsUsage reports whether a name is that of a series in Usage, or stands for all of them: system.
+// IsUsage reports whether a name is that of a series in UsageSeries, or stands for all of them: system.
 func IsUsage(name string) bool {
 	if name == UsagePrefix {
 		return true

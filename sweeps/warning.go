@@ -60,37 +60,37 @@ type Warnings []Warning
 
 // A common cause affects every trial, so a list keeps only a few texts of each kind, and a bounded number of indices for each text.
 const (
-	maxTexts  = 3
-	maxOthers = 100
+	maxTextsPerKind = 3
+	maxOtherTrials  = 100
 )
 
 // Add adds a warning, and reports whether the list has changed. A trial has at most one warning of each kind.
 func (l *Warnings) Add(w Warning) bool {
-	alike, joins := 0, -1
+	sameKind, mergeAt := 0, -1
 	for i, other := range *l {
 		if other.Kind != w.Kind {
 			continue
 		}
-		same := other.Problem == w.Problem
-		repeatsSweepWarning := w.Trial == WholeSweep && same
-		repeatsTrialWarning := w.Trial != WholeSweep && other.concerns(w.Trial)
+		sameProblem := other.Problem == w.Problem
+		repeatsSweepWarning := w.Trial == WholeSweep && sameProblem
+		repeatsTrialWarning := w.Trial != WholeSweep && other.namesTrial(w.Trial)
 		if repeatsSweepWarning || repeatsTrialWarning {
 			return false
 		}
-		alike++
-		if w.Trial != WholeSweep && other.Trial != WholeSweep && joins < 0 && (same || alike == maxTexts) {
-			joins = i
+		sameKind++
+		if w.Trial != WholeSweep && other.Trial != WholeSweep && mergeAt < 0 && (sameProblem || sameKind == maxTextsPerKind) {
+			mergeAt = i
 		}
 	}
-	if joins < 0 {
+	if mergeAt < 0 {
 		*l = append(slices.Clip(*l), w)
 		return true
 	}
-	if (*l)[joins].Truncated {
+	if (*l)[mergeAt].Truncated {
 		return false
 	}
 	*l = slices.Clone(*l)
-	if shared := &(*l)[joins]; len(shared.Others) < maxOthers {
+	if shared := &(*l)[mergeAt]; len(shared.Others) < maxOtherTrials {
 		shared.Others = append(slices.Clip(shared.Others), w.Trial)
 	} else {
 		shared.Truncated = true
@@ -98,14 +98,14 @@ func (l *Warnings) Add(w Warning) bool {
 	return true
 }
 
-func (w Warning) concerns(trial int64) bool {
+func (w Warning) namesTrial(trial int64) bool {
 	return w.Trial == trial || slices.Contains(w.Others, trial)
 }
 
 // Doubt reports whether a warning that affects results may be about a trial, even if it does not name it.
 func (l Warnings) Doubt(trial int64) bool {
 	return slices.ContainsFunc(l, func(w Warning) bool {
-		return w.Kind.Level() == LevelResults && (w.concerns(trial) || w.Trial == WholeSweep || w.Truncated || w.Kind.Info().sampled)
+		return w.Kind.Level() == LevelResults && (w.namesTrial(trial) || w.Trial == WholeSweep || w.Truncated || w.Kind.Info().sampled)
 	})
 }
 
@@ -135,7 +135,9 @@ func (l Warnings) Renumbered(index func(int64) (int64, bool)) (list Warnings) {
 // Remove withdraws a trial's warnings of some kinds, and reports whether the list has changed. A warning stays as long as it
 // concerns other trials.
 func (l *Warnings) Remove(trial int64, which func(WarningKind) bool) (changed bool) {
-	matches := func(w Warning) bool { return w.concerns(trial) && which(w.Kind) && (len(w.Others) > 0 || !w.Truncated) }
+	matches := func(w Warning) bool {
+		return w.namesTrial(trial) && which(w.Kind) && (len(w.Others) > 0 || !w.Truncated)
+	}
 	if !slices.ContainsFunc(*l, matches) {
 		return false
 	}
@@ -158,9 +160,9 @@ func (l *Warnings) Remove(trial int64, which func(WarningKind) bool) (changed bo
 }
 
 // Where returns the warnings whose kind satisfies a condition.
-func (l Warnings) Where(is func(WarningKind) bool) (list Warnings) {
+func (l Warnings) Where(matches func(WarningKind) bool) (list Warnings) {
 	for _, w := range l {
-		if is(w.Kind) {
+		if matches(w.Kind) {
 			list = append(list, w)
 		}
 	}

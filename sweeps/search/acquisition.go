@@ -7,12 +7,12 @@ import (
 	"slices"
 )
 
-// How improve searches for the point with the largest expected improvement.
+// How maximizeImprovement searches for the point with the largest expected improvement.
 const (
-	spreadPoints = 500  // drawn from the whole space
-	nearPoints   = 300  // drawn around the five best known points
-	refined      = 5    // how many of the best candidates are refined
-	otherChoice  = 0.15 // share of proposals that leave the best trial's choice, see leave
+	globalCandidates  = 500  // drawn from the whole space
+	localCandidates   = 300  // drawn around the five best known points
+	refinedCandidates = 5    // how many of the best candidates are refined
+	forcedChoiceShare = 0.15 // share of proposals that leave the best trial's choice, see drawForcedChoice
 )
 
 // candidate is a point and the logarithm of its expected improvement.
@@ -25,7 +25,7 @@ type candidate struct {
 // arXiv 2310.20708).
 func logImprovement(z float64) float64 {
 	if z > -5 {
-		return math.Log(density(z) + z*normalCDF(z))
+		return math.Log(normalPDF(z) + z*normalCDF(z))
 	}
 	q := 1 / (z * z)
 	return -z*z/2 - halfLog2Pi + math.Log(q) + math.Log1p(-3*q+15*q*q)
@@ -33,63 +33,63 @@ func logImprovement(z float64) float64 {
 
 const halfLog2Pi = 0.9189385332046727
 
-func density(z float64) float64 { return math.Exp(-z*z/2 - halfLog2Pi) }
+func normalPDF(z float64) float64 { return math.Exp(-z*z/2 - halfLog2Pi) }
 
-// novelty lowers the score of a point that the model knows well: another trial there would mostly measure noise
+// noisePenalty lowers the score of a point that the model knows well: another trial there would mostly measure noise
 // (Huang et al. 2006).
-func (g *process) novelty(deviation float64) float64 {
+func (g *gaussianProcess) noisePenalty(deviation float64) float64 {
 	return math.Log(1 - math.Sqrt(g.noise/(deviation*deviation+g.noise)))
 }
 
-// score is the logarithm of the expected improvement at features x.
-func (g *process) score(x []float64) float64 {
+// logExpectedImprovement is the logarithm of the expected improvement at features x.
+func (g *gaussianProcess) logExpectedImprovement(x []float64) float64 {
 	mean, deviation := g.predict(x)
-	return logImprovement((g.best-mean)/deviation) + math.Log(deviation) + g.novelty(deviation) + g.keeps(x, nil)
+	return logImprovement((g.best-mean)/deviation) + math.Log(deviation) + g.noisePenalty(deviation) + g.logFeasibility(x, nil)
 }
 
-// scoreGradient is like score, and computes its gradient with respect to the numbers among the features.
-func (g *process) scoreGradient(x, gradient []float64) float64 {
+// logExpectedImprovementGradient is like logExpectedImprovement, and computes its gradient with respect to the numbers among the features.
+func (g *gaussianProcess) logExpectedImprovementGradient(x, gradient []float64) float64 {
 	mean, deviation := g.predict(x)
-	solveUpper(g.chol, g.solved)
+	solveUpper(g.chol, g.solution)
 	z := (g.best - mean) / deviation
 	byMean, byDeviation := -z+2/-z, z*z+3 // the limits for small z
 	if z > -5 {
-		h := density(z) + z*normalCDF(z)
-		byMean, byDeviation = normalCDF(z)/h, density(z)/h
+		h := normalPDF(z) + z*normalCDF(z)
+		byMean, byDeviation = normalCDF(z)/h, normalPDF(z)/h
 	}
 	byMean /= deviation
 	byDeviation /= deviation
 	known := deviation*deviation + g.noise
 	byDeviation += math.Sqrt(g.noise) * deviation / (known * math.Sqrt(known) * (1 - math.Sqrt(g.noise/known)))
 	clear(gradient)
-	for i, p := range g.bent {
-		pull := byMean*g.alpha[i] + byDeviation*g.solved[i]/deviation
+	for i, p := range g.warpedPoints {
+		pull := byMean*g.alpha[i] + byDeviation*g.solution[i]/deviation
 		for d := range g.space {
 			if g.space[d].Choices == 0 {
-				gradient[d] += pull * (g.nearFalls[i]*g.weight[d]*(g.place[d]-p[d]) - parabolaSlope(g.place[d], p[d]))
+				gradient[d] += pull * (g.covarianceSlopes[i]*g.weight[d]*(g.warpedQuery[d]-p[d]) - parabolaSlope(g.warpedQuery[d], p[d]))
 			}
 		}
 	}
 	for d := range g.space {
 		if g.space[d].Choices == 0 {
-			gradient[d] += byDeviation / deviation * parabolaSlope(g.place[d], g.place[d])
-			gradient[d] *= g.bends[d].slope(x[d])
+			gradient[d] += byDeviation / deviation * parabolaSlope(g.warpedQuery[d], g.warpedQuery[d])
+			gradient[d] *= g.warps[d].derivative(x[d])
 		}
 	}
-	return logImprovement(z) + math.Log(deviation) + g.novelty(deviation)
+	return logImprovement(z) + math.Log(deviation) + g.noisePenalty(deviation)
 }
 
-// leave sometimes returns a choice that the proposal must take; otherwise the dimension is -1. Some dimensions exist
-// only with certain choices. The model knows little of the dimensions that the best trial lacks. Without leave the
+// drawForcedChoice sometimes returns a choice that the proposal must take; otherwise the dimension is -1. Some dimensions exist
+// only with certain choices. The model knows little of the dimensions that the best trial lacks. Otherwise the
 // search would stay with the second-best optimizer for ever.
-func (s Space) leave(best Point, r *rand.Rand) (dimension int, choice float64) {
+func (s Space) drawForcedChoice(best Point, r *rand.Rand) (dimension int, choice float64) {
 	var parents []int
 	for i := range s {
 		if p := s[i].Parent; (len(s[i].When) > 0 || s[i].Exists != nil) && s[p].Choices > 1 && !math.IsNaN(best[p]) && !slices.Contains(parents, p) {
 			parents = append(parents, p)
 		}
 	}
-	if len(parents) == 0 || r.Float64() >= otherChoice {
+	if len(parents) == 0 || r.Float64() >= forcedChoiceShare {
 		return -1, 0
 	}
 	p := parents[r.IntN(len(parents))]
@@ -100,36 +100,36 @@ func (s Space) leave(best Point, r *rand.Rand) (dimension int, choice float64) {
 	return p, choice
 }
 
-// improve returns the untried point with the largest expected improvement that it finds; nil if it finds none.
-func (g *process) improve(closed closed, r *rand.Rand) Point {
-	means := make([]float64, len(g.known))
+// maximizeImprovement returns the untried point with the largest expected improvement that it finds; nil if it finds none.
+func (g *gaussianProcess) maximizeImprovement(closed unavailablePoints, r *rand.Rand) Point {
+	means := make([]float64, len(g.results))
 	for i := range means {
-		means[i], _ = g.predict(g.aimed(i))
-		means[i] += 1e6 * min(g.known[i].violation(), 1e6) // points that break a limit come last
+		means[i], _ = g.predict(g.featuresAtTargetBudget(i))
+		means[i] += 1e6 * min(g.results[i].violation(), 1e6) // points that break a limit come last
 	}
 	known := sortedIndices(means)[:min(len(means), 5)]
 
-	fixed, choice := g.space.leave(g.known[known[0]].Point, r)
+	fixed, choice := g.space.drawForcedChoice(g.results[known[0]].Point, r)
 	var list []candidate
 	consider := func(p Point) {
 		if (fixed < 0 || p[fixed] == choice) && !closed.has(p) {
-			list = append(list, candidate{p, g.score(g.space.features(p))})
+			list = append(list, candidate{p, g.logExpectedImprovement(g.space.features(p))})
 		}
 	}
-	for range spreadPoints {
+	for range globalCandidates {
 		consider(g.space.Random(r))
 	}
 	steps := []float64{0.2, 0.05, 0.01}
-	for i := range nearPoints {
-		consider(g.space.Near(g.known[known[i%len(known)]].Point, steps[i%len(steps)], 2/float64(len(g.space)), r))
+	for i := range localCandidates {
+		consider(g.space.Near(g.results[known[i%len(known)]].Point, steps[i%len(steps)], 2/float64(len(g.space)), r))
 	}
 	if len(list) == 0 {
 		return nil
 	}
 	slices.SortStableFunc(list, func(a, b candidate) int { return cmp.Compare(b.score, a.score) })
 	best := list[0]
-	for _, c := range list[:min(len(list), refined)] {
-		c = g.refine(c, closed, fixed, r)
+	for _, c := range list[:min(len(list), refinedCandidates)] {
+		c = g.refineCandidate(c, closed, fixed, r)
 		if c.score > best.score {
 			best = c
 		}
@@ -137,15 +137,15 @@ func (g *process) improve(closed closed, r *rand.Rand) Point {
 	return best.point
 }
 
-// refine improves a candidate by local search: first the real numbers by their gradient, then integers and choices
+// refineCandidate improves a candidate by local search: first the real numbers by their gradient, then integers and choices
 // one at a time.
-func (g *process) refine(c candidate, closed closed, fixed int, r *rand.Rand) candidate {
+func (g *gaussianProcess) refineCandidate(c candidate, closed unavailablePoints, fixed int, r *rand.Rand) candidate {
 	for range 3 {
 		before := c.score
-		c = g.climb(c, closed)
+		c = g.refineContinuous(c, closed)
 		for d := range g.space {
 			if d != fixed && !math.IsNaN(c.point[d]) {
-				c = g.neighbours(c, closed, d, r)
+				c = g.refineDiscrete(c, closed, d, r)
 			}
 		}
 		if c.score-before < 1e-3 {
@@ -155,7 +155,7 @@ func (g *process) refine(c candidate, closed closed, fixed int, r *rand.Rand) ca
 	return c
 }
 
-func (g *process) climb(c candidate, closed closed) candidate {
+func (g *gaussianProcess) refineContinuous(c candidate, closed unavailablePoints) candidate {
 	x := g.space.features(c.point)
 	var free []int
 	for d := range g.space {
@@ -170,11 +170,11 @@ func (g *process) climb(c candidate, closed closed) candidate {
 	for i, d := range free {
 		at[i] = x[d]
 	}
-	minimise(func(u, gradient []float64) float64 {
+	minimizeLBFGS(func(u, gradient []float64) float64 {
 		for i, d := range free {
 			x[d] = min(max(u[i], 0), 1)
 		}
-		value := -g.scoreGradient(x, full) - g.keeps(x, full)
+		value := -g.logExpectedImprovementGradient(x, full) - g.logFeasibility(x, full)
 		for i, d := range free {
 			gradient[i] = -full[d]
 			if beyond := u[i] - x[d]; beyond != 0 { // outside of the space: a penalty
@@ -186,17 +186,17 @@ func (g *process) climb(c candidate, closed closed) candidate {
 	}, at, 15)
 	p := slices.Clone(c.point)
 	for i, d := range free {
-		p[d] = g.space[d].value(at[i])
+		p[d] = g.space[d].fromUnit(at[i])
 	}
-	g.space.settle(p) // a condition may read a real number
-	if score := g.score(g.space.features(p)); score > c.score && !closed.has(p) {
+	g.space.applyConditions(p) // a condition may read a real number
+	if score := g.logExpectedImprovement(g.space.features(p)); score > c.score && !closed.has(p) {
 		return candidate{p, score}
 	}
 	return c
 }
 
-// neighbours tries every other choice of a dimension, or integers around its value.
-func (g *process) neighbours(c candidate, closed closed, d int, r *rand.Rand) candidate {
+// refineDiscrete tries every other choice of a dimension, or integers around its value.
+func (g *gaussianProcess) refineDiscrete(c candidate, closed unavailablePoints, d int, r *rand.Rand) candidate {
 	dim := &g.space[d]
 	try := func(value float64) {
 		if value == c.point[d] {
@@ -206,11 +206,11 @@ func (g *process) neighbours(c candidate, closed closed, d int, r *rand.Rand) ca
 		p[d] = value
 		for i := range g.space {
 			if math.IsNaN(p[i]) { // the dimension may exist after the change
-				p[i] = g.space[i].random(r)
+				p[i] = g.space[i].randomValue(r)
 			}
 		}
-		g.space.settle(p)
-		if score := g.score(g.space.features(p)); score > c.score && !closed.has(p) {
+		g.space.applyConditions(p)
+		if score := g.logExpectedImprovement(g.space.features(p)); score > c.score && !closed.has(p) {
 			c = candidate{p, score}
 		}
 	}
@@ -222,7 +222,7 @@ func (g *process) neighbours(c candidate, closed closed, d int, r *rand.Rand) ca
 	case dim.Integer, dim.Cell != nil:
 		for _, step := range []float64{0.1, 0.03, 0.01, 0} {
 			for _, sign := range []float64{1, -1} {
-				value := dim.value(dim.unit(c.point[d]) + sign*step)
+				value := dim.fromUnit(dim.toUnit(c.point[d]) + sign*step)
 				if value == c.point[d] && dim.Integer {
 					value = min(max(value+sign, dim.Low), dim.High)
 				}

@@ -13,21 +13,21 @@ type Proposal struct {
 	Expected []float64
 }
 
-// forecast returns the result that the model expects at a point. The model's deviation is too small for an interval if results are noisy.
-func (g *process) forecast(p Point) float64 {
+// predictResult returns the result that the model expects at a point. The model's deviation is too small for an interval if results are noisy.
+func (g *gaussianProcess) predictResult(p Point) float64 {
 	mean, _ := g.predict(g.space.features(p))
-	return g.result(mean)
+	return g.fromModelScale(mean)
 }
 
 // When Bayes changes its method, counted in trials.
 const (
-	spreadStart = 10 // until then the points are spread evenly
-	mixedShare  = 1.0 / 3
-	mixedFrom   = 25 // from this trial on TPE proposes a share of the points
+	initialPointCount = 10 // until then the points are spread evenly
+	tpeShare          = 1.0 / 3
+	tpeFromTrial      = 25 // from this trial on TPE proposes a share of the points
 )
 
 // Spread is how many points a search tries before it learns from results, unless [History.Initial] says otherwise.
-const Spread = spreadStart
+const Spread = initialPointCount
 
 // InitialPoints returns [History.Initial] for a search by [Bayes] of this many configurations. A small search leaves half of them to
 // the model. Long searches do worse with fewer than [Spread].
@@ -38,49 +38,49 @@ func InitialPoints(configurations int64) int {
 
 // Start proposes the first points. They do not depend on results.
 func Start(s Space, h History, seed uint64, number int) Proposal {
-	return begin(s, h, seed, number, h.initial())
+	return proposeHaltonPoint(s, h, seed, number, h.initialPoints())
 }
 
-// begin is like Start, for a search that begins with another number of points.
-func begin(s Space, h History, seed uint64, number, of int) Proposal {
-	why := fmt.Sprintf("random start %d of %d, spread over the space", number+1, of)
-	if number >= of {
+// proposeHaltonPoint is like ProposeInitial, for a search that begins with another number of points.
+func proposeHaltonPoint(s Space, h History, seed uint64, number, total int) Proposal {
+	why := fmt.Sprintf("random start %d of %d, spread over the space", number+1, total)
+	if number >= total {
 		why = "another random start, spread over the space: too few trials have a result"
 	}
-	return Proposal{Point: h.closed(s).open(Halton(s, seed, number), generator(seed, number, 's')), Why: why}
+	return Proposal{Point: h.unavailablePoints(s).findAvailable(Halton(s, seed, number), newRand(seed, number, 's')), Why: why}
 }
 
 // Bayes proposes the point from which the model expects the largest improvement: of the best value, or of the Pareto front if the
 // results have several costs.
 func Bayes(s Space, h History, seed uint64) Proposal {
-	number := h.trials()
-	if h.begins() {
+	number := h.trialCount()
+	if h.isInInitialPhase() {
 		return Start(s, h, seed, number)
 	}
 	if len(h.Finished[0].Costs) > 1 {
-		return bayesFront(s, h, seed)
+		return multiObjectiveBayes(s, h, seed)
 	}
-	if h.flat() {
+	if h.allResultsEqual() {
 		proposal := Start(s, h, seed, number)
 		proposal.Why = "spread over the space: all results are equal so far"
 		return proposal
 	}
-	g, ok := fit(s, h)
+	g, ok := fitGaussianProcess(s, h)
 	if !ok {
 		return TPE(s, h, seed)
 	}
-	r := generator(seed, number, 'b')
+	r := newRand(seed, number, 'b')
 	proposal := Proposal{Why: "largest expected improvement of the model"}
-	mixes := number >= mixedFrom || (h.MixesEarly && len(h.Running) > 0)
-	if !mixes || r.Float64() >= mixedShare {
-		g.limit(h)
-		proposal.Point = g.improve(h.closed(s), r)
+	mixes := number >= tpeFromTrial || (h.MixesEarly && len(h.Running) > 0)
+	if !mixes || r.Float64() >= tpeShare {
+		g.fitConstraints(h)
+		proposal.Point = g.maximizeImprovement(h.unavailablePoints(s), r)
 	}
 	if proposal.Point == nil {
 		proposal = TPE(s, h, seed)
 	}
 	if proposal.Point != nil {
-		proposal.Expected = []float64{g.forecast(proposal.Point)}
+		proposal.Expected = []float64{g.predictResult(proposal.Point)}
 	}
 	return proposal
 }
@@ -88,17 +88,17 @@ func Bayes(s Space, h History, seed uint64) Proposal {
 // Random proposes a random point that was not tried. It draws from the ranges as declared, not on the scale of the
 // models.
 func Random(s Space, h History, seed uint64) Proposal {
-	r := generator(seed, h.trials(), 'r')
+	r := newRand(seed, h.trialCount(), 'r')
 	p := s.Random(r)
 	for i := range s {
 		if d := &s[i]; d.Choices == 0 && !d.Integer && !d.Log && !math.IsNaN(p[i]) {
-			p[i] = d.near(d.Low + r.Float64()*(d.High-d.Low))
+			p[i] = d.nearestValue(d.Low + r.Float64()*(d.High-d.Low))
 		}
 	}
-	return Proposal{Point: h.closed(s).open(p, r), Why: "random"}
+	return Proposal{Point: h.unavailablePoints(s).findAvailable(p, r), Why: "random"}
 }
 
 // Fresh returns p if it was not tried, else a random point that was not; nil if there is none.
 func (s Space) Fresh(p Point, h History, seed uint64) Point {
-	return h.closed(s).open(p, generator(seed, len(h.Tried), 'f'))
+	return h.unavailablePoints(s).findAvailable(p, newRand(seed, len(h.Tried), 'f'))
 }

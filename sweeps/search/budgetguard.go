@@ -15,23 +15,23 @@ import (
 //   - It promotes all runs of a length at which the best complete ones rank mostly in the reverse of their final order.
 
 const (
-	auditShare   = 0.4 // of the compute
-	references   = 3   // how many of the best complete trials set the pace
-	witnesses    = 6   // how many of them have their ranks compared
-	minWitnesses = 4
-	reversed     = -0.3 // the concordance below which ranks count as reversed
+	auditShare          = 0.4 // of the compute
+	referenceTrials     = 3   // how many of the best complete trials set the pace
+	maxRankedTrials     = 6   // how many of them have their ranks compared
+	minRankedTrials     = 4
+	reversedConcordance = -0.3 // the concordance below which ranks count as reversed
 )
 
-// spares reports whether a run with this value should be promoted although it is behind. early has the values of the
+// guardPromotes reports whether a run with this value should be promoted although it is behind. early has the values of the
 // best complete trials at the same point, in the order of their final results.
-func spares(early []float64, value float64) bool {
+func guardPromotes(early []float64, value float64) bool {
 	if len(early) == 0 {
 		return false
 	}
-	if value <= slices.Max(early[:min(references, (len(early)+1)/2)]) {
+	if value <= slices.Max(early[:min(referenceTrials, (len(early)+1)/2)]) {
 		return true
 	}
-	return len(early) >= minWitnesses && Concordance(early) < reversed
+	return len(early) >= minRankedTrials && Concordance(early) < reversedConcordance
 }
 
 // Concordance returns Kendall's τ between values and their order: 1 if they ascend, and -1 if they descend.
@@ -45,33 +45,33 @@ func Concordance(values []float64) float64 {
 	return float64(2*sum) / float64(len(values)*(len(values)-1))
 }
 
-// guarded returns a promotion that the guard adds to those of ASHA.
-func (a ASHA) guarded(runs []Run, rungs []tier, went []bool) (Turn, bool) {
+// guardPromotion returns a promotion that the guard adds to those of ASHA.
+func (a ASHA) guardPromotion(runs []Run, rungs []rungRuns, isPromoted []bool) (Turn, bool) {
 	if a.Guard == nil {
 		return Turn{}, false
 	}
 	top := a.Rungs - 1
-	audits := a.audits(runs)
+	audits := a.auditedLineages(runs)
 	values := map[[2]int]float64{} // by line and rung
 	for _, r := range runs {
 		values[[2]int{r.First, r.Rung}] = r.Value
 	}
 	for rung := top - 1; rung >= 0; rung-- {
 		var early []float64
-		for _, i := range rungs[top].ended {
-			if v, has := values[[2]int{runs[i].First, rung}]; has && usable(v) && !runs[i].failed() && len(early) < witnesses {
+		for _, i := range rungs[top].endedRuns {
+			if v, has := values[[2]int{runs[i].First, rung}]; has && isFinite(v) && !runs[i].hasFailed() && len(early) < maxRankedTrials {
 				early = append(early, v)
 			}
 		}
-		list := rungs[rung].ended
+		list := rungs[rung].endedRuns
 		for rank, i := range list {
 			var why string
 			switch {
-			case went[i] || runs[i].failed():
+			case isPromoted[i] || runs[i].hasFailed():
 				continue
 			case audits[runs[i].First]:
 				why = "the guard trains it to the end, to check whether early ranks predict final ranks"
-			case spares(early, runs[i].Value):
+			case guardPromotes(early, runs[i].Value):
 				why = "the guard promotes it, because the best complete trials did not lead at this length either"
 			default:
 				continue
@@ -82,9 +82,9 @@ func (a ASHA) guarded(runs []Run, rungs []tier, went []bool) (Turn, bool) {
 	return Turn{}, false
 }
 
-// audits returns the lines that are trained to the end, by their first run. The choice depends only on the runs that began
-// before a line, so it never changes.
-func (a ASHA) audits(runs []Run) map[int]bool {
+// auditedLineages returns the lineages that are trained to the end, by their first run. The choice depends only on the runs that began
+// before a lineage, so it never changes.
+func (a ASHA) auditedLineages(runs []Run) map[int]bool {
 	audits, spent := map[int]bool{}, 0.0
 	full := a.Guard[a.Rungs-1]
 	for i, r := range runs {

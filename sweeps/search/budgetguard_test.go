@@ -14,7 +14,7 @@ func TestSpares(t *testing.T) {
 		{nil, 0, false}, {[]float64{3, 9}, 3, true}, {[]float64{3, 9}, 4, false},
 		{[]float64{1, 2, 3, 4}, 9, false}, {[]float64{4, 3, 2, 1}, 9, true}, {[]float64{3, 2, 1}, 9, false},
 	} {
-		if got := spares(c.early, c.value); got != c.want {
+		if got := guardPromotes(c.early, c.value); got != c.want {
 			t.Errorf("%v after %v: spared is %t", c.value, c.early, got)
 		}
 	}

@@ -8,90 +8,90 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// firstStep is the standard deviation with which CMA-ES begins, as a fraction of each range.
-const firstStep = 0.2
+// initialStepSize is the standard deviation with which CMA-ES begins, as a fraction of each range.
+const initialStepSize = 0.2
 
-// cloud is the distribution of CMA-ES: a normal distribution over the numbers in the unit cube, and a probability for
+// cmaDistribution is the distribution of CMA-ES: a normal distribution over the numbers in the unit cube, and a probability for
 // each choice.
-type cloud struct {
-	space   Space
-	numbers []int // the dimensions that are no choices
-	size    int   // how many results update the distribution at a time
+type cmaDistribution struct {
+	space          Space
+	numericDims    []int // the dimensions that are no choices
+	generationSize int   // how many results update the distribution at a time
 
-	mean       []float64
-	step       float64
-	shape      []float64 // covariance, row by row
-	root       []float64 // lower triangle of its Cholesky factor
-	path, walk []float64 // evolution paths of the shape and of the step: decaying sums of the moves
-	moves      int
-	choices    [][]float64 // the probabilities of each dimension with choices
+	mean                     []float64
+	step                     float64
+	covariance               []float64 // covariance, row by row
+	cholesky                 []float64 // lower triangle of its Cholesky factor
+	covariancePath, stepPath []float64 // evolution paths of the shape and of the step: decaying sums of the moves
+	generations              int
+	choices                  [][]float64 // the probabilities of each dimension with choices
 }
 
 // CMAES proposes points from a normal distribution whose mean and covariance follow the better results (Hansen 2016,
 // arXiv 1604.00772). Each proposal computes the distribution anew from all results, in the order of the trials.
 func CMAES(s Space, h History, seed uint64) Proposal {
-	number := h.trials()
-	if h.begins() {
+	number := h.trialCount()
+	if h.isInInitialPhase() {
 		return Start(s, h, seed, number)
 	}
-	c := newCloud(s)
-	values := ranked(h.Finished)
-	begin := min(len(values), spreadStart)
-	c.begin(h.Finished[floats.MinIdx(values[:begin])].Point)
-	for at := begin; at+c.size <= len(values); at += c.size {
-		if !c.move(h.Finished[at:at+c.size], values[at:at+c.size]) {
+	c := newCMADistribution(s)
+	values := penalizedValues(h.Finished)
+	begin := min(len(values), initialPointCount)
+	c.centerOn(h.Finished[floats.MinIdx(values[:begin])].Point)
+	for at := begin; at+c.generationSize <= len(values); at += c.generationSize {
+		if !c.update(h.Finished[at:at+c.generationSize], values[at:at+c.generationSize]) {
 			break
 		}
 	}
-	r, closed := generator(seed, number, 'c'), h.closed(s)
-	for range draws {
+	r, closed := newRand(seed, number, 'c'), h.unavailablePoints(s)
+	for range candidateDraws {
 		if p := c.draw(r); !closed.has(p) {
 			return Proposal{Point: p, Why: "sampled from the distribution that CMA-ES fitted to the better results"}
 		}
 	}
-	return Proposal{Point: closed.open(s.Random(r), r), Why: "random: all likely configurations were tried"}
+	return Proposal{Point: closed.findAvailable(s.Random(r), r), Why: "random: all likely configurations were tried"}
 }
 
-func newCloud(s Space) *cloud {
-	c := &cloud{space: s, step: firstStep, choices: make([][]float64, len(s))}
+func newCMADistribution(s Space) *cmaDistribution {
+	c := &cmaDistribution{space: s, step: initialStepSize, choices: make([][]float64, len(s))}
 	for i := range s {
 		if s[i].Choices > 0 {
 			c.choices[i] = slices.Repeat([]float64{1 / float64(s[i].Choices)}, s[i].Choices)
 		} else {
-			c.numbers = append(c.numbers, i)
+			c.numericDims = append(c.numericDims, i)
 		}
 	}
-	n := len(c.numbers)
-	c.size = 4 + int(3*math.Log(float64(max(1, len(s)))))
-	c.path, c.walk = make([]float64, n), make([]float64, n)
-	c.shape, c.root = make([]float64, n*n), make([]float64, n*n)
+	n := len(c.numericDims)
+	c.generationSize = 4 + int(3*math.Log(float64(max(1, len(s)))))
+	c.covariancePath, c.stepPath = make([]float64, n), make([]float64, n)
+	c.covariance, c.cholesky = make([]float64, n*n), make([]float64, n*n)
 	for i := range n {
-		c.shape[i*n+i], c.root[i*n+i] = 1, 1
+		c.covariance[i*n+i], c.cholesky[i*n+i] = 1, 1
 	}
 	return c
 }
 
-// begin puts the mean on a point.
-func (c *cloud) begin(p Point) {
-	c.mean = slices.Repeat([]float64{0.5}, len(c.numbers))
-	for i, d := range c.numbers {
+// centerOn puts the mean on a point.
+func (c *cmaDistribution) centerOn(p Point) {
+	c.mean = slices.Repeat([]float64{0.5}, len(c.numericDims))
+	for i, d := range c.numericDims {
 		if !math.IsNaN(p[d]) {
-			c.mean[i] = c.space[d].unit(p[d])
+			c.mean[i] = c.space[d].toUnit(p[d])
 		}
 	}
 }
 
-// move updates the distribution with some results. It returns false if the covariance is degenerate.
-func (c *cloud) move(results []Result, values []float64) bool {
+// update updates the distribution with some results. It returns false if the covariance is degenerate.
+func (c *cmaDistribution) update(results []Result, values []float64) bool {
 	order := sortedIndices(values)
 	weights := make([]float64, len(results)/2)
 	for i := range weights {
 		weights[i] = math.Log(float64(len(results)+1)/2) - math.Log(float64(i+1))
 	}
 	floats.Scale(1/floats.Sum(weights), weights)
-	c.choose(results, order, weights)
+	c.updateChoiceProbabilities(results, order, weights)
 
-	n := len(c.numbers)
+	n := len(c.numericDims)
 	if n == 0 {
 		return true
 	}
@@ -111,41 +111,41 @@ func (c *cloud) move(results []Result, values []float64) bool {
 
 	floats.AddScaled(c.mean, c.step, move)
 	round := slices.Clone(move)
-	solveLower(c.root, round)
-	floats.Scale(1-cs, c.walk)
-	floats.AddScaled(c.walk, math.Sqrt(cs*(2-cs)*mu), round)
-	c.moves++
-	length := floats.Norm(c.walk, 2)
-	steady := length/math.Sqrt(1-math.Pow(1-cs, 2*float64(c.moves))) < (1.4+2/(dims+1))*expected
-	floats.Scale(1-cc, c.path)
+	solveLower(c.cholesky, round)
+	floats.Scale(1-cs, c.stepPath)
+	floats.AddScaled(c.stepPath, math.Sqrt(cs*(2-cs)*mu), round)
+	c.generations++
+	length := floats.Norm(c.stepPath, 2)
+	steady := length/math.Sqrt(1-math.Pow(1-cs, 2*float64(c.generations))) < (1.4+2/(dims+1))*expected
+	floats.Scale(1-cc, c.covariancePath)
 	if steady {
-		floats.AddScaled(c.path, math.Sqrt(cc*(2-cc)*mu), move)
+		floats.AddScaled(c.covariancePath, math.Sqrt(cc*(2-cc)*mu), move)
 	}
 	for i := range n {
 		for j := range n {
-			v := (1-c1-cmu)*c.shape[i*n+j] + c1*c.path[i]*c.path[j]
+			v := (1-c1-cmu)*c.covariance[i*n+j] + c1*c.covariancePath[i]*c.covariancePath[j]
 			for k, w := range weights {
 				v += cmu * w * steps[k][i] * steps[k][j]
 			}
-			c.shape[i*n+j] = v
+			c.covariance[i*n+j] = v
 		}
 	}
 	c.step = min(c.step*math.Exp(cs/damping*(length/expected-1)), 0.5)
-	copy(c.root, c.shape)
-	return factorise(c.root, n)
+	copy(c.cholesky, c.covariance)
+	return choleskyInPlace(c.cholesky, n)
 }
 
 // stepTo is the vector from the mean to a point, in steps. The point was drawn from an earlier distribution. If the
 // present one would hardly have drawn it, the vector is shortened (Hansen 2011, arXiv 1110.4181).
-func (c *cloud) stepTo(p Point) []float64 {
-	way := make([]float64, len(c.numbers))
-	for i, d := range c.numbers {
+func (c *cmaDistribution) stepTo(p Point) []float64 {
+	way := make([]float64, len(c.numericDims))
+	for i, d := range c.numericDims {
 		if !math.IsNaN(p[d]) {
-			way[i] = (c.space[d].unit(p[d]) - c.mean[i]) / c.step
+			way[i] = (c.space[d].toUnit(p[d]) - c.mean[i]) / c.step
 		}
 	}
 	round := slices.Clone(way)
-	solveLower(c.root, round)
+	solveLower(c.cholesky, round)
 	dims := float64(len(way))
 	if length, most := floats.Norm(round, 2), math.Sqrt(dims)+2*dims/(dims+2); length > most {
 		floats.Scale(most/length, way)
@@ -153,8 +153,8 @@ func (c *cloud) stepTo(p Point) []float64 {
 	return way
 }
 
-// choose moves the probabilities of the choices towards the choices of the better results.
-func (c *cloud) choose(results []Result, order []int, weights []float64) {
+// updateChoiceProbabilities moves the probabilities of the choices towards the choices of the better results.
+func (c *cmaDistribution) updateChoiceProbabilities(results []Result, order []int, weights []float64) {
 	const rate = 0.3
 	for d, shares := range c.choices {
 		for i, w := range weights {
@@ -166,18 +166,20 @@ func (c *cloud) choose(results []Result, order []int, weights []float64) {
 	}
 }
 
-// margin is the minimum probability that an integer or a choice differs from the likeliest one. Without it the search
+// minExplorationProbability is the minimum probability that an integer or a choice differs from the likeliest one. Without it the search
 // would never leave a value once the distribution has collapsed to it (Hamano et al. 2022, arXiv 2205.13482).
-func (c *cloud) margin() float64 { return 1 / float64(c.size*len(c.space)) }
+func (c *cmaDistribution) minExplorationProbability() float64 {
+	return 1 / float64(c.generationSize*len(c.space))
+}
 
-func (c *cloud) draw(r *rand.Rand) Point {
+func (c *cmaDistribution) draw(r *rand.Rand) Point {
 	p := make(Point, len(c.space))
 	for d, shares := range c.choices {
 		if shares == nil {
 			continue
 		}
-		if r.Float64() < c.margin() {
-			p[d] = c.space[d].random(r)
+		if r.Float64() < c.minExplorationProbability() {
+			p[d] = c.space[d].randomValue(r)
 			continue
 		}
 		u := r.Float64()
@@ -185,23 +187,23 @@ func (c *cloud) draw(r *rand.Rand) Point {
 			u -= shares[int(p[d])]
 		}
 	}
-	n := len(c.numbers)
+	n := len(c.numericDims)
 	normal := make([]float64, n)
 	for i := range normal {
 		normal[i] = r.NormFloat64()
 	}
-	leave := normalQuantile(1 - c.margin()/2)
-	for i, d := range c.numbers {
-		way := c.step * floats.Dot(c.root[i*n:i*n+i+1], normal[:i+1])
+	leave := normalQuantile(1 - c.minExplorationProbability()/2)
+	for i, d := range c.numericDims {
+		way := c.step * floats.Dot(c.cholesky[i*n:i*n+i+1], normal[:i+1])
 		if dim := &c.space[d]; dim.Integer {
 			// A narrow distribution is widened, so that it leaves the integer at its mean with the probability of the margin.
-			value := dim.value(c.mean[i])
-			low, high := dim.unit(value-0.5), dim.unit(value+0.5)
-			if deviation := c.step * math.Sqrt(c.shape[i*n+i]); deviation*leave < (high-low)/2 {
+			value := dim.fromUnit(c.mean[i])
+			low, high := dim.toUnit(value-0.5), dim.toUnit(value+0.5)
+			if deviation := c.step * math.Sqrt(c.covariance[i*n+i]); deviation*leave < (high-low)/2 {
 				way *= (high - low) / 2 / leave / deviation
 			}
 		}
-		p[d] = c.space[d].value(c.mean[i] + way)
+		p[d] = c.space[d].fromUnit(c.mean[i] + way)
 	}
-	return c.space.settle(p)
+	return c.space.applyConditions(p)
 }

@@ -31,8 +31,8 @@ func (c Criteria) Metrics() []string {
 	return slices.Compact(names)
 }
 
-// sideCurve is a trial's curve of a metric of the [Criteria]. It is thinned like the objective's.
-type sideCurve struct {
+// secondaryCurve is a trial's curve of a metric of the [Criteria]. It is thinned like the objective's.
+type secondaryCurve struct {
 	samples []sample
 	latest  sample
 	varies  bool // by more than the noise of a measurement
@@ -47,12 +47,12 @@ func (p *Pruner) Note(trial int64, point sweeps.Point) {
 	if t == nil || point.Partial {
 		return
 	}
-	if t.sides == nil {
-		t.sides = map[string]sideCurve{}
+	if t.secondaryCurves == nil {
+		t.secondaryCurves = map[string]secondaryCurve{}
 	}
-	c := t.sides[point.Metric]
+	c := t.secondaryCurves[point.Metric]
 	if point.Anew {
-		c = sideCurve{}
+		c = secondaryCurve{}
 	}
 	c.latest = sample{n: c.latest.n + 1, step: point.Progress(), place: c.latest.place.next(point), value: point.Value}
 	if n := len(c.samples); n == 0 || c.latest.n >= c.samples[n-1].n+max(1, c.samples[n-1].n/20) {
@@ -60,12 +60,12 @@ func (p *Pruner) Note(trial int64, point sweeps.Point) {
 	}
 	first := c.samples[0].value
 	c.varies = c.varies || math.Abs(point.Value-first) > measurementNoise*math.Abs(first)
-	t.sides[point.Metric] = c
+	t.secondaryCurves[point.Metric] = c
 }
 
-// sideValueAt returns the last value of a curve up to a position, or else its first. So a metric that is reported once applies to
+// secondaryValueAt returns the last value of a curve up to a position, or else its first. So a metric that is reported once applies to
 // every step.
-func (p *Pruner) sideValueAt(c sideCurve, at position) float64 {
+func (p *Pruner) secondaryValueAt(c secondaryCurve, at position) float64 {
 	if p.position(c.latest).compare(at) <= 0 {
 		return c.latest.value
 	}
@@ -73,29 +73,29 @@ func (p *Pruner) sideValueAt(c sideCurve, at position) float64 {
 	return c.samples[max(i-1, 0)].value
 }
 
-// rivalsOf returns a function that reports whether another trial could replace t.
-func (p *Pruner) rivalsOf(t *training) func(*training) bool {
+// competitorFilter returns a function that reports whether another trial could replace t.
+func (p *Pruner) competitorFilter(t *trialCurve) func(*trialCurve) bool {
 	// If a trial cannot be the result, every other trial may stop it, so that violators do not continue more easily.
 	if slices.ContainsFunc(p.criteria.Limits, func(l sweeps.Limit) bool { return p.willViolate(t, l) }) {
-		return func(*training) bool { return true }
+		return func(*trialCurve) bool { return true }
 	}
 	infeasible := p.infeasibleConfigurations()
-	return func(other *training) bool {
+	return func(other *trialCurve) bool {
 		if infeasible[other.Configuration] {
 			return false
 		}
 		for _, l := range p.criteria.Limits {
-			if _, has := other.sides[l.Metric]; !has {
+			if _, has := other.secondaryCurves[l.Metric]; !has {
 				return false
 			}
 		}
 		for _, g := range p.criteria.Goals {
-			own, known := t.sides[g.Name]
-			theirs, has := other.sides[g.Name]
+			own, known := t.secondaryCurves[g.Name]
+			theirs, has := other.secondaryCurves[g.Name]
 			if !known || !has {
 				return false
 			}
-			if v := p.sideValueAt(theirs, p.position(own.latest)); !usable(v) || g.Goal.Better(own.latest.value, v) {
+			if v := p.secondaryValueAt(theirs, p.position(own.latest)); !isFinite(v) || g.Goal.Better(own.latest.value, v) {
 				return false
 			}
 		}
@@ -109,7 +109,7 @@ func (p *Pruner) infeasibleConfigurations() map[string]bool {
 	found := map[string]bool{}
 	for _, l := range p.criteria.Limits {
 		for _, t := range p.trials {
-			if c, has := t.sides[l.Metric]; has && l.Over(c.latest.value) > 0 {
+			if c, has := t.secondaryCurves[l.Metric]; has && l.Over(c.latest.value) > 0 {
 				found[t.Configuration] = true
 			}
 		}
@@ -119,8 +119,8 @@ func (p *Pruner) infeasibleConfigurations() map[string]bool {
 
 // willViolate reports whether a trial violates a constraint on a metric that training does not change. Other constraints, such as one
 // on a sparsity that grows gradually, may still be met later.
-func (p *Pruner) willViolate(t *training, l sweeps.Limit) bool {
-	own, has := t.sides[l.Metric]
+func (p *Pruner) willViolate(t *trialCurve, l sweeps.Limit) bool {
+	own, has := t.secondaryCurves[l.Metric]
 	if !has {
 		return false
 	}
@@ -129,42 +129,42 @@ func (p *Pruner) willViolate(t *training, l sweeps.Limit) bool {
 	}
 	for _, other := range p.trials {
 		// One value does not show whether a metric that is reported repeatedly is constant.
-		if c := other.sides[l.Metric]; c.varies || (c.latest.n > 1 && own.latest.n == 1) {
+		if c := other.secondaryCurves[l.Metric]; c.varies || (c.latest.n > 1 && own.latest.n == 1) {
 			return false
 		}
 	}
 	return true
 }
 
-// standing is a trial's place among the trials at a position.
-type standing struct {
-	own       float64   // the value that was compared; with a guard, the mean over the configuration's seeds
-	values    []float64 // of the trials that it was compared with, including itself; sorted
-	threshold float64
+// comparison is a trial's place among the trials at a position.
+type comparison struct {
+	trialValue float64   // the value that was compared; with a guard, the mean over the configuration's seeds
+	values     []float64 // of the trials that it was compared with, including itself; sorted
+	threshold  float64
 }
 
-func (s standing) rank() int {
-	rank, _ := slices.BinarySearch(s.values, s.own)
+func (s comparison) rank() int {
+	rank, _ := slices.BinarySearch(s.values, s.trialValue)
 	return rank
 }
 
 // isBehind reports whether a trial with this value at a position is behind a rule's threshold. threshold computes that from sorted
 // values, and returns infinity if they are too few.
-func (p *Pruner) isBehind(t *training, at position, own float64, threshold func(values []float64) float64) (standing, bool) {
-	if math.IsInf(at.step, -1) { // see [epochPlace.progress]
-		return standing{}, false
+func (p *Pruner) isBehind(t *trialCurve, at position, own float64, threshold func(values []float64) float64) (comparison, bool) {
+	if math.IsInf(at.step, -1) { // see [epochPosition.progress]
+		return comparison{}, false
 	}
 	own, ready := p.meanOfSeeds(t, at, own)
-	s := standing{own: own, values: p.valuesAt(at)}
+	s := comparison{trialValue: own, values: p.valuesAt(at)}
 	s.threshold = threshold(s.values)
 	if !ready || own <= s.threshold {
 		return s, false
 	}
 	if len(p.criteria.Limits)+len(p.criteria.Goals) > 0 {
-		isRival := p.rivalsOf(t)
+		isCompetitor := p.competitorFilter(t)
 		s.values = nil
 		for _, other := range p.trials {
-			if v, has := p.valueAt(other, at); has && (other == t || v >= own || isRival(other)) {
+			if v, has := p.valueAt(other, at); has && (other == t || v >= own || isCompetitor(other)) {
 				s.values = append(s.values, v)
 			}
 		}

@@ -22,9 +22,9 @@ func (r Result) violation() (sum float64) {
 	return sum
 }
 
-// ranked returns finite values by which results sort. Results that break a limit have the largest values.
-func ranked(results []Result) []float64 {
-	values, _ := finite(results)
+// penalizedValues returns finite values by which results sort. Results that break a limit have the largest values.
+func penalizedValues(results []Result) []float64 {
+	values, _ := imputeDiverged(results)
 	var broken []int
 	for i, r := range results {
 		if r.violation() > 0 {
@@ -45,14 +45,14 @@ func ranked(results []Result) []float64 {
 	return values
 }
 
-// bound is a model of how far results lie beyond a limit. most is the value of the model at the limit.
-type bound struct {
-	*process
-	most float64
+// constraintModel is a model of how far results lie beyond a limit. threshold is the value of the model at the limit.
+type constraintModel struct {
+	*gaussianProcess
+	threshold float64
 }
 
-// limit lets the process respect the limits of a history.
-func (g *process) limit(h History) {
+// fitConstraints lets the process respect the limits of a history.
+func (g *gaussianProcess) fitConstraints(h History) {
 	if len(h.Finished) == 0 || len(h.Finished[0].Over) == 0 {
 		return
 	}
@@ -61,18 +61,18 @@ func (g *process) limit(h History) {
 		for _, r := range h.Finished {
 			one.Finished = append(one.Finished, Result{Point: r.Point, Value: r.Over[k]})
 		}
-		if model, ok := fit(g.space, one); ok {
-			g.bounds = append(g.bounds, bound{model, model.at(0)})
+		if model, ok := fitGaussianProcess(g.space, one); ok {
+			g.constraintModels = append(g.constraintModels, constraintModel{model, model.toModelScale(0)})
 		}
 	}
-	if len(g.bounds) == 0 { // no trial has reported a metric
+	if len(g.constraintModels) == 0 { // no trial has reported a metric
 		return
 	}
 	// The improvement is over the best result that keeps the limits, or over the worst one if none does.
 	g.best = math.Inf(1)
 	worst := math.Inf(-1)
-	for i, r := range g.known {
-		mean, _ := g.predict(g.aimed(i))
+	for i, r := range g.results {
+		mean, _ := g.predict(g.featuresAtTargetBudget(i))
 		worst = max(worst, mean)
 		if r.violation() == 0 {
 			g.best = min(g.best, mean)
@@ -81,21 +81,21 @@ func (g *process) limit(h History) {
 	g.best = min(g.best, worst)
 }
 
-// at returns the value on the model's scale that stands for a result.
-func (g *process) at(result float64) float64 {
-	return g.convert(result, func(i int) float64 { return g.known[i].Value }, func(i int) float64 { return g.values[i] })
+// toModelScale returns the value on the model's scale that stands for a result.
+func (g *gaussianProcess) toModelScale(result float64) float64 {
+	return g.interpolateScale(result, func(i int) float64 { return g.results[i].Value }, func(i int) float64 { return g.values[i] })
 }
 
-// result is the inverse of at.
-func (g *process) result(at float64) float64 {
-	return g.convert(at, func(i int) float64 { return g.values[i] }, func(i int) float64 { return g.known[i].Value })
+// fromModelScale is the inverse of toModelScale.
+func (g *gaussianProcess) fromModelScale(at float64) float64 {
+	return g.interpolateScale(at, func(i int) float64 { return g.values[i] }, func(i int) float64 { return g.results[i].Value })
 }
 
-// convert converts a value between the scale of the results and the model's scale. Both are known at the results, and the way
+// interpolateScale converts a value between the scale of the results and the model's scale. Both are known at the results, and the way
 // between two results is straight.
-func (g *process) convert(v float64, from, to func(result int) float64) float64 {
-	last := len(g.known) - 1
-	for last > 0 && !usable(g.known[last].Value) {
+func (g *gaussianProcess) interpolateScale(v float64, from, to func(result int) float64) float64 {
+	last := len(g.results) - 1
+	for last > 0 && !isFinite(g.results[last].Value) {
 		last--
 	}
 	// The results are sorted, so the first two different ones around v, or the ones at the nearer end, give the slope.
@@ -114,18 +114,18 @@ func (g *process) convert(v float64, from, to func(result int) float64) float64 
 	return to(low) + slope*(v-from(low))
 }
 
-// keeps is the logarithm of the probability that a point keeps the limits. It adds the gradient with respect to the numbers
+// logFeasibility is the logarithm of the probability that a point keeps the limits. It adds the gradient with respect to the numbers
 // among the features, unless gradient is nil.
-func (g *process) keeps(x, gradient []float64) (sum float64) {
+func (g *gaussianProcess) logFeasibility(x, gradient []float64) (sum float64) {
 	const step = 1e-5
-	for _, b := range g.bounds {
-		at := b.logKeeps(x)
+	for _, b := range g.constraintModels {
+		at := b.logProbabilitySatisfied(x)
 		sum += at
 		for d := range gradient {
 			if g.space[d].Choices == 0 {
 				before := x[d]
 				x[d] += step
-				gradient[d] += (b.logKeeps(x) - at) / step
+				gradient[d] += (b.logProbabilitySatisfied(x) - at) / step
 				x[d] = before
 			}
 		}
@@ -133,9 +133,9 @@ func (g *process) keeps(x, gradient []float64) (sum float64) {
 	return sum
 }
 
-func (b bound) logKeeps(x []float64) float64 {
+func (b constraintModel) logProbabilitySatisfied(x []float64) float64 {
 	mean, deviation := b.predict(x)
-	z := (b.most - mean) / math.Sqrt(deviation*deviation+b.noise)
+	z := (b.threshold - mean) / math.Sqrt(deviation*deviation+b.noise)
 	if z > -5 {
 		return math.Log(normalCDF(z))
 	}

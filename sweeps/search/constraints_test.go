@@ -85,7 +85,7 @@ func TestBrokenLimitsRankLast(t *testing.T) {
 		{Value: 1, Costs: []float64{1, 1}, Over: []float64{0.1, 0.2}}, {Value: math.NaN(), Costs: []float64{math.NaN(), 1}, Over: []float64{0, 0}},
 	}
 	order := []int{0, 1, 2, 3, 4, 5}
-	values := ranked(results)
+	values := penalizedValues(results)
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(values[a], values[b]) })
 	if !slices.Equal(order, []int{3, 1, 5, 4, 0, 2}) {
 		t.Errorf("ranked in the order %v", order)
@@ -93,7 +93,7 @@ func TestBrokenLimitsRankLast(t *testing.T) {
 	for i := range results {
 		results[i].Point = Point{float64(i)}
 	}
-	if got := survivors(results, 3); len(got) != 3 || got[2][0] != 4 || got[0][0]+got[1][0] != 4 {
+	if got := bestByParetoRank(results, 3); len(got) != 3 || got[2][0] != 4 || got[0][0]+got[1][0] != 4 {
 		t.Errorf("the survivors are %v", got)
 	}
 	runs := []Run{{First: 0, Ended: true, Value: 1, Violation: 0.5}, {First: 1, Ended: true, Value: 7}, {First: 2, Ended: true, Value: 2, Violation: 0.1}}
@@ -116,9 +116,9 @@ func TestAParallelSearchUsesTPEAsLateAsASequentialOne(t *testing.T) {
 	for _, early := range []bool{false, true} {
 		h := History{MixesEarly: early, Running: []Point{{0.5}}}
 		usedTPE := false
-		for h.trials() < mixedFrom {
+		for h.trialCount() < tpeFromTrial {
 			p := Bayes(s, h, 1)
-			usedTPE = usedTPE || (!h.begins() && p.Why == TPE(s, h, 1).Why)
+			usedTPE = usedTPE || (!h.isInInitialPhase() && p.Why == TPE(s, h, 1).Why)
 			h.Finished = append(h.Finished, Result{Point: p.Point, Value: math.Sin(9 * p.Point[0])})
 		}
 		if usedTPE != early {

@@ -33,8 +33,8 @@ func (e *epochTable) add(epoch, step float64) {
 	e.disagree = e.disagree || overlapsEarlier || overlapsLater
 }
 
-// epochPlace is where a value lies among the epochs of its trial.
-type epochPlace struct {
+// epochPosition is where a value lies among the epochs of its trial.
+type epochPosition struct {
 	epoch  float64 // plus one; 0 if no line has had one
 	number int     // of the value in its epoch, from 1
 	// perEpoch is how many values the trial has in an epoch. Its samples share it, because it is 0 until the first epoch has ended.
@@ -42,7 +42,7 @@ type epochPlace struct {
 }
 
 // next returns the place of the point after this one.
-func (e epochPlace) next(point sweeps.Point) epochPlace {
+func (e epochPosition) next(point sweeps.Point) epochPosition {
 	if e.perEpoch == nil {
 		e.perEpoch = new(int)
 	}
@@ -56,27 +56,27 @@ func (e epochPlace) next(point sweeps.Point) epochPlace {
 			*e.perEpoch = 1
 		}
 	}
-	return epochPlace{point.LineEpoch, 1, e.perEpoch}
+	return epochPosition{point.LineEpoch, 1, e.perEpoch}
 }
 
 // progress returns the epoch, less the part of it that follows the value. It is negative infinity as long as that is unknown.
-func (e epochPlace) progress() float64 {
+func (e epochPosition) progress() float64 {
 	if e.perEpoch == nil || *e.perEpoch == 0 {
 		return math.Inf(-1)
 	}
 	return e.epoch - 2 + min(float64(e.number)/float64(*e.perEpoch), 1)
 }
 
-// byEpoch reports whether progress is the epoch instead of the step.
-func (p *Pruner) byEpoch() bool { return p.epochs.disagree && !p.byCount() }
+// comparesByEpoch reports whether progress is the epoch instead of the step.
+func (p *Pruner) comparesByEpoch() bool { return p.epochs.disagree && !p.comparesByCount() }
 
-// noteEpoch records the epoch of a point.
-func (p *Pruner) noteEpoch(point sweeps.Point) {
+// recordEpoch records the epoch of a point.
+func (p *Pruner) recordEpoch(point sweeps.Point) {
 	if point.LineEpoch == 0 || p.epochs.disagree {
 		return
 	}
 	p.epochs.add(point.LineEpoch, float64(point.Step))
 	if p.epochs.disagree {
-		p.clearLadder()
+		p.clearValueCache()
 	}
 }

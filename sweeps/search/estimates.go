@@ -39,15 +39,15 @@ func (h History) WithEstimates(s Space, groups [][]Result) History {
 	for _, group := range groups {
 		var open []Result
 		var pairs [][2][]float64
-		for _, estimate := range s.merged(group) {
+		for _, estimate := range s.averageDuplicates(group) {
 			if r, has := measured[s.keyWithBudget(estimate.Point)]; has {
-				pairs = append(pairs, [2][]float64{estimate.numbers(), r.numbers()})
+				pairs = append(pairs, [2][]float64{estimate.flatten(), r.flatten()})
 			} else {
 				open = append(open, estimate)
 			}
 		}
 		for _, estimate := range open {
-			v, goals := estimate.numbers(), len(estimate.Costs)
+			v, goals := estimate.flatten(), len(estimate.Costs)
 			for i := range v {
 				v[i] += meanDifference(pairs, i)
 			}
@@ -58,21 +58,21 @@ func (h History) WithEstimates(s Space, groups [][]Result) History {
 	return h
 }
 
-func (r Result) numbers() []float64 { return slices.Concat([]float64{r.Value}, r.Costs, r.Over) }
+func (r Result) flatten() []float64 { return slices.Concat([]float64{r.Value}, r.Costs, r.Over) }
 
 // meanDifference is by how much the second of each pair exceeds the first in one of their numbers; 0 if no pair has both.
 func meanDifference(pairs [][2][]float64, i int) float64 {
 	sum, n := 0.0, 0.0
 	for _, pair := range pairs {
-		if d := pair[1][i] - pair[0][i]; usable(d) {
+		if d := pair[1][i] - pair[0][i]; isFinite(d) {
 			sum, n = sum+d, n+1
 		}
 	}
 	return sum / max(n, 1)
 }
 
-// budget returns the coordinates of a point in the dimensions that have an aim.
-func (s Space) budget(p Point) (budget []float64) {
+// budgetCoordinates returns the coordinates of a point in the dimensions that have a target budget.
+func (s Space) budgetCoordinates(p Point) (budget []float64) {
 	for i := range s {
 		if s[i].Aim != 0 {
 			budget = append(budget, p[i])
@@ -81,10 +81,12 @@ func (s Space) budget(p Point) (budget []float64) {
 	return budget
 }
 
-func (s Space) keyWithBudget(p Point) string { return fmt.Sprint(s.key(p), s.budget(p)) }
+func (s Space) keyWithBudget(p Point) string {
+	return fmt.Sprint(s.pointKey(p), s.budgetCoordinates(p))
+}
 
-// merged returns one result for each point and budget: the mean, as over seeds.
-func (s Space) merged(results []Result) (list []Result) {
+// averageDuplicates returns one result for each point and budget: the mean, as over seeds.
+func (s Space) averageDuplicates(results []Result) (list []Result) {
 	var order []string
 	at := map[string][]Result{}
 	for _, r := range results {
@@ -100,26 +102,26 @@ func (s Space) merged(results []Result) (list []Result) {
 	return list
 }
 
-// NextEstimate returns the first of the most best estimates whose point was not tried; nil if there is none. The groups take turns, and
+// NextEstimate returns the first of the best estimates, up to limit, whose point was not tried; nil if there is none. The groups take turns, and
 // each offers only its better half.
-func (h History) NextEstimate(s Space, groups [][]Result, most int) Point {
+func (h History) NextEstimate(s Space, groups [][]Result, limit int) Point {
 	var best [][]Point
 	for _, group := range groups {
-		list := s.bestFirst(slices.DeleteFunc(s.merged(group), func(r Result) bool {
-			return !usable(r.Value) || (h.Excluded != nil && h.Excluded(r.Point))
+		list := s.sortBestFirst(slices.DeleteFunc(s.averageDuplicates(group), func(r Result) bool {
+			return !isFinite(r.Value) || (h.Excluded != nil && h.Excluded(r.Point))
 		}))
 		best = append(best, list[:(len(list)+1)/2])
 	}
 	if len(best) == 0 {
 		return nil
 	}
-	closed, offered := h.closed(s), map[string]bool{}
-	for rank := range most {
+	closed, offered := h.unavailablePoints(s), map[string]bool{}
+	for rank := range limit {
 		for _, list := range best {
-			if rank >= len(list) || len(offered) == most {
+			if rank >= len(list) || len(offered) == limit {
 				continue
 			}
-			offered[s.key(list[rank])] = true
+			offered[s.pointKey(list[rank])] = true
 			if !closed.has(list[rank]) {
 				return list[rank]
 			}
@@ -128,13 +130,13 @@ func (h History) NextEstimate(s Space, groups [][]Result, most int) Point {
 	return nil
 }
 
-// bestFirst sorts the points of results. Those with a larger budget come first, because they were good enough to get it.
-func (s Space) bestFirst(results []Result) (points []Point) {
+// sortBestFirst sorts the points of results. Those with a larger budget come first, because they were good enough to get it.
+func (s Space) sortBestFirst(results []Result) (points []Point) {
 	if len(results) > 0 && len(results[0].Costs) > 1 {
-		return survivors(results, len(results))
+		return bestByParetoRank(results, len(results))
 	}
 	slices.SortStableFunc(results, func(a, b Result) int {
-		return cmp.Or(cmp.Compare(a.violation(), b.violation()), slices.Compare(s.budget(b.Point), s.budget(a.Point)), cmp.Compare(a.Value, b.Value))
+		return cmp.Or(cmp.Compare(a.violation(), b.violation()), slices.Compare(s.budgetCoordinates(b.Point), s.budgetCoordinates(a.Point)), cmp.Compare(a.Value, b.Value))
 	})
 	for _, r := range results {
 		points = append(points, r.Point)

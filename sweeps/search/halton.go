@@ -8,7 +8,7 @@ var primes = []int{2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37, 41, 43, 47, 53, 5
 // Halton returns the point with this number of a Halton sequence, whose points cover the space more evenly than
 // random ones. The seed permutes the digits and gives each dimension its base.
 func Halton(s Space, seed uint64, number int) Point {
-	order := generator(seed, 0, 'h').Perm(len(s))
+	order := newRand(seed, 0, 'h').Perm(len(s))
 	p := make(Point, len(s))
 	for i := range s {
 		base := primes[order[i]%len(primes)]
@@ -21,7 +21,7 @@ func Halton(s Space, seed uint64, number int) Point {
 		if s[i].Choices > 0 {
 			u *= float64(s[i].Choices)
 		}
-		p[i] = s[i].value(u)
+		p[i] = s[i].fromUnit(u)
 	}
-	return s.settle(p)
+	return s.applyConditions(p)
 }

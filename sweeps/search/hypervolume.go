@@ -7,22 +7,22 @@ import (
 	"swath/sweeps"
 )
 
-// mostBoxes bounds the time of a proposal, because the number of boxes grows exponentially with the number of goals.
-const mostBoxes = 4000
+// maxBoxes bounds the time of a proposal, because the number of boxes grows exponentially with the number of goals.
+const maxBoxes = 4000
 
-// region is the set of costs that would improve a Pareto front: those below a reference point that no point of the front dominates.
+// improvementRegion is the set of costs that would improve a Pareto front: those below a reference point that no point of the front dominates.
 // It is a union of disjoint boxes, which gives the expected hypervolume gain a closed form (Emmerich et al. 2011).
-type region struct {
-	edges [][]float64 // for each goal, ascending: -∞, the front's costs, and the reference
-	boxes []box
-	below [][]float64 // scratch of gain
+type improvementRegion struct {
+	edges           [][]float64 // for each goal, ascending: -∞, the front's costs, and the reference
+	boxes           []box
+	expectedMargins [][]float64 // scratch of expectedGain
 }
 
 // box has, for each goal, the indices of its lower and its upper edge.
 type box [][2]int
 
-// newRegion returns the region that the points leave. If that takes too many boxes, it uses an even share of their front.
-func newRegion(points [][]float64, reference []float64) *region {
+// newImprovementRegion returns the region that the points leave. If that takes too many boxes, it uses an even share of their front.
+func newImprovementRegion(points [][]float64, reference []float64) *improvementRegion {
 	var front [][]float64
 	for _, indices := range sweeps.Fronts(points, 1) {
 		for _, i := range indices {
@@ -31,16 +31,16 @@ func newRegion(points [][]float64, reference []float64) *region {
 	}
 	slices.SortFunc(front, slices.Compare) // in this order, later points cut few of the boxes
 	for {
-		if g := split(front, reference); g != nil {
+		if g := splitIntoBoxes(front, reference); g != nil {
 			return g
 		}
-		front = evenly(front, len(front)*3/4)
+		front = subsampleEvenly(front, len(front)*3/4)
 	}
 }
 
-// split returns the region that a front leaves, or nil if it has too many boxes.
-func split(front [][]float64, reference []float64) *region {
-	g, whole := &region{}, make(box, len(reference))
+// splitIntoBoxes returns the region that a front leaves, or nil if it has too many boxes.
+func splitIntoBoxes(front [][]float64, reference []float64) *improvementRegion {
+	g, whole := &improvementRegion{}, make(box, len(reference))
 	for k, last := range reference {
 		edges := []float64{math.Inf(-1), last}
 		for _, p := range front {
@@ -49,7 +49,7 @@ func split(front [][]float64, reference []float64) *region {
 		slices.Sort(edges)
 		edges = slices.Compact(edges)
 		g.edges = append(g.edges, edges)
-		g.below = append(g.below, make([]float64, len(edges)))
+		g.expectedMargins = append(g.expectedMargins, make([]float64, len(edges)))
 		whole[k][1] = len(edges) - 1
 	}
 	g.boxes = []box{whole}
@@ -63,7 +63,7 @@ func split(front [][]float64, reference []float64) *region {
 			rest = b.appendOutside(rest, corner)
 		}
 		g.boxes = rest
-		if len(rest) > mostBoxes {
+		if len(rest) > maxBoxes {
 			return nil
 		}
 	}
@@ -87,18 +87,18 @@ func (b box) appendOutside(parts []box, corner []int) []box {
 	return parts
 }
 
-// gain returns the expected volume of the region that a result dominates, if its costs are independent and normally distributed.
-func (g *region) gain(means, deviations []float64) (sum float64) {
+// expectedGain returns the expected volume of the region that a result dominates, if its costs are independent and normally distributed.
+func (g *improvementRegion) expectedGain(means, deviations []float64) (sum float64) {
 	for k, edges := range g.edges {
 		for i := 1; i < len(edges); i++ { // how far the cost is expected to lie below each edge
 			z := (edges[i] - means[k]) / deviations[k]
-			g.below[k][i] = deviations[k] * (density(z) + z*normalCDF(z))
+			g.expectedMargins[k][i] = deviations[k] * (normalPDF(z) + z*normalCDF(z))
 		}
 	}
 	for _, b := range g.boxes {
 		volume := 1.0
 		for k, side := range b {
-			volume *= max(g.below[k][side[1]]-g.below[k][side[0]], 0)
+			volume *= max(g.expectedMargins[k][side[1]]-g.expectedMargins[k][side[0]], 0)
 		}
 		sum += volume
 	}

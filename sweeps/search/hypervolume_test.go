@@ -41,7 +41,7 @@ func TestGainIsTheAddedVolume(t *testing.T) {
 			}
 		}
 		want := dominatedCells(points, goals, size) - dominatedCells(points[1:], goals, size)
-		got := newRegion(points[1:], slices.Repeat([]float64{size}, goals)).gain(points[0], slices.Repeat([]float64{1e-9}, goals))
+		got := newImprovementRegion(points[1:], slices.Repeat([]float64{size}, goals)).expectedGain(points[0], slices.Repeat([]float64{1e-9}, goals))
 		if math.Abs(got-want) > 1e-5 {
 			t.Fatalf("%v adds %g to %v, want %g", points[0], got, points[1:], want)
 		}
@@ -49,13 +49,13 @@ func TestGainIsTheAddedVolume(t *testing.T) {
 }
 
 func TestGainOfAnUncertainResultIsTheMeanGain(t *testing.T) {
-	g := newRegion([][]float64{{0, 2}, {1, 1}, {2, -1}}, []float64{3, 3})
+	g := newImprovementRegion([][]float64{{0, 2}, {1, 1}, {2, -1}}, []float64{3, 3})
 	r, want := rand.New(rand.NewPCG(1, 1)), 0.0
 	const samples = 20_000
 	for range samples {
-		want += g.gain([]float64{1 + r.NormFloat64(), 1.5 + 0.5*r.NormFloat64()}, []float64{1e-9, 1e-9}) / samples
+		want += g.expectedGain([]float64{1 + r.NormFloat64(), 1.5 + 0.5*r.NormFloat64()}, []float64{1e-9, 1e-9}) / samples
 	}
-	if got := g.gain([]float64{1, 1.5}, []float64{1, 0.5}); math.Abs(got/want-1) > 0.05 {
+	if got := g.expectedGain([]float64{1, 1.5}, []float64{1, 0.5}); math.Abs(got/want-1) > 0.05 {
 		t.Errorf("the expected gain is %g, but the mean of the samples is %g", got, want)
 	}
 }
@@ -67,7 +67,7 @@ func TestManyGoalsHaveFewBoxes(t *testing.T) {
 	for range 200 {
 		points = append(points, sphere(s.Random(r), goals))
 	}
-	if n := len(newRegion(points, slices.Repeat([]float64{2}, goals)).boxes); n > mostBoxes || n < mostBoxes/10 {
-		t.Errorf("the region has %d boxes, want nearly %d", n, mostBoxes)
+	if n := len(newImprovementRegion(points, slices.Repeat([]float64{2}, goals)).boxes); n > maxBoxes || n < maxBoxes/10 {
+		t.Errorf("the region has %d boxes, want nearly %d", n, maxBoxes)
 	}
 }

@@ -7,10 +7,10 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// minimise minimises f from x, in place, by the L-BFGS method. f fills in its gradient. Steps are at most 2 long,
+// minimizeLBFGS minimises f from x, in place, by the L-BFGS method. f fills in its gradient. Steps are at most 2 long,
 // because the parameters are logarithms or lie in the unit interval. Beyond that the quadratic model of f means
 // nothing.
-func minimise(f func(x, gradient []float64) float64, x []float64, iterations int) float64 {
+func minimizeLBFGS(f func(x, gradient []float64) float64, x []float64, iterations int) float64 {
 	const memory, longest = 8, 2.0
 	n := len(x)
 	gradient, direction := make([]float64, n), make([]float64, n)
@@ -19,7 +19,7 @@ func minimise(f func(x, gradient []float64) float64, x []float64, iterations int
 	var steps, changes [][]float64 // of x, and of the gradient
 	for range iterations {
 		copy(direction, gradient)
-		descend(direction, steps, changes)
+		applyInverseHessian(direction, steps, changes)
 		slope := floats.Dot(gradient, direction)
 		if slope <= 0 { // no descent: discard the curvature
 			copy(direction, gradient)
@@ -69,8 +69,8 @@ func minimise(f func(x, gradient []float64) float64, x []float64, iterations int
 	return value
 }
 
-// descend multiplies a gradient by the approximate inverse Hessian that the last steps give.
-func descend(direction []float64, steps, changes [][]float64) {
+// applyInverseHessian multiplies a gradient by the approximate inverse Hessian that the last steps give.
+func applyInverseHessian(direction []float64, steps, changes [][]float64) {
 	if len(steps) == 0 {
 		return
 	}

@@ -12,64 +12,64 @@ import (
 // frontModel has a Gaussian process for each goal, and the costs that would improve the Pareto front, on the processes' scales.
 type frontModel struct {
 	space  Space
-	goals  []*process // the first one also has the models of the limits
-	open   *region
+	goals  []*gaussianProcess // the first one also has the models of the limits
+	region *improvementRegion
 	starts []Point // where the search for a proposal begins
 
-	means, deviations []float64 // scratch of score
+	means, deviations []float64 // scratch of logExpectedGain
 }
 
-// bayesFront is [Bayes] for several goals: it proposes the point with the largest expected gain in hypervolume.
-func bayesFront(s Space, h History, seed uint64) Proposal {
-	m, ok := fitFront(s, h)
+// multiObjectiveBayes is [Bayes] for several goals: it proposes the point with the largest expected gain in hypervolume.
+func multiObjectiveBayes(s Space, h History, seed uint64) Proposal {
+	m, ok := fitFrontModel(s, h)
 	if !ok {
-		return Start(s, h, seed, h.trials())
+		return Start(s, h, seed, h.trialCount())
 	}
-	r, closed := generator(seed, h.trials(), 'v'), h.closed(s)
-	proposal := Proposal{Point: m.improve(closed, r), Why: "largest expected gain in the hypervolume of the Pareto front"}
+	r, closed := newRand(seed, h.trialCount(), 'v'), h.unavailablePoints(s)
+	proposal := Proposal{Point: m.maximizeGain(closed, r), Why: "largest expected gain in the hypervolume of the Pareto front"}
 	if proposal.Point == nil {
-		return Proposal{Point: closed.open(s.Random(r), r), Why: "random: the configurations near the Pareto front were tried"}
+		return Proposal{Point: closed.findAvailable(s.Random(r), r), Why: "random: the configurations near the Pareto front were tried"}
 	}
 	for _, g := range m.goals {
-		proposal.Expected = append(proposal.Expected, g.forecast(proposal.Point))
+		proposal.Expected = append(proposal.Expected, g.predictResult(proposal.Point))
 	}
 	return proposal
 }
 
-// fitFront fits the model to a history. It returns false if a goal has too few results.
-func fitFront(s Space, h History) (*frontModel, bool) {
+// fitFrontModel fits the model to a history. It returns false if a goal has too few results.
+func fitFrontModel(s Space, h History) (*frontModel, bool) {
 	goals := len(h.Finished[0].Costs)
 	m := &frontModel{space: s, means: make([]float64, goals), deviations: make([]float64, goals)}
 	reference := make([]float64, goals)
 	for k := range goals {
 		one := History{Running: h.Running}
 		for i, f := range h.Finished {
-			if i >= h.Earlier || usable(f.Costs[k]) { // an earlier sweep may not have recorded this metric, which is no failure
+			if i >= h.Earlier || isFinite(f.Costs[k]) { // an earlier sweep may not have recorded this metric, which is no failure
 				one.Finished = append(one.Finished, Result{Point: f.Point, Value: f.Costs[k]})
 			}
 		}
-		g, ok := fit(s, one)
+		g, ok := fitGaussianProcess(s, one)
 		if !ok {
 			return nil, false
 		}
-		// The reference is the worst result, so that the ends of the front count. It is no outlier on the model's scale; see squash.
-		m.goals, reference[k] = append(m.goals, g), g.values[len(g.known)-1]
+		// The reference is the worst result, so that the ends of the front count. It is no outlier on the model's scale; see compressOutliers.
+		m.goals, reference[k] = append(m.goals, g), g.values[len(g.results)-1]
 	}
-	m.goals[0].limit(h)
+	m.goals[0].fitConstraints(h)
 
 	// The front has the model's means, so that a lucky result does not hide its neighborhood. A running trial counts with its
 	// predicted costs if it probably keeps the limits, so that parallel trials aim at different parts of the front.
 	m.starts = feasibleFront(h.Finished)
 	var front [][]float64
 	for i, p := range slices.Concat(m.starts, h.Running) {
-		if x := s.aimed(p); i < len(m.starts) || m.goals[0].keeps(x, nil) > -math.Ln2 {
+		if x := s.featuresAtTargetBudget(p); i < len(m.starts) || m.goals[0].logFeasibility(x, nil) > -math.Ln2 {
 			m.predict(x)
 			front = append(front, slices.Clone(m.means))
 		}
 	}
-	m.open = newRegion(front, reference)
+	m.region = newImprovementRegion(front, reference)
 	if len(m.starts) == 0 {
-		m.starts = survivors(h.Finished, refined) // those that are closest to the limits
+		m.starts = bestByParetoRank(h.Finished, refinedCandidates) // those that are closest to the limits
 	}
 	return m, true
 }
@@ -90,30 +90,30 @@ func (m *frontModel) predict(x []float64) {
 	}
 }
 
-// score is the logarithm of the expected gain at a point, times the probability that it keeps the limits.
-func (m *frontModel) score(p Point) float64 {
+// logExpectedGain is the logarithm of the expected gain at a point, times the probability that it keeps the limits.
+func (m *frontModel) logExpectedGain(p Point) float64 {
 	x := m.space.features(p)
 	m.predict(x)
-	return math.Log(m.open.gain(m.means, m.deviations)+math.SmallestNonzeroFloat64) + m.goals[0].keeps(x, nil)
+	return math.Log(m.region.expectedGain(m.means, m.deviations)+math.SmallestNonzeroFloat64) + m.goals[0].logFeasibility(x, nil)
 }
 
-// improve returns the untried point with the highest score that it finds; nil if it finds none. It samples the whole space and the
+// maximizeGain returns the untried point with the highest score that it finds; nil if it finds none. It samples the whole space and the
 // neighborhood of the front, and then ever closer to the best candidates.
-func (m *frontModel) improve(closed closed, r *rand.Rand) Point {
+func (m *frontModel) maximizeGain(closed unavailablePoints, r *rand.Rand) Point {
 	const perRound = 60
 	s, changed := m.space, 2/float64(len(m.space))
 	fixed, choice := -1, 0.0
 	if len(m.starts) > 0 {
-		fixed, choice = s.leave(m.starts[r.IntN(len(m.starts))], r)
+		fixed, choice = s.drawForcedChoice(m.starts[r.IntN(len(m.starts))], r)
 	}
 	var list []candidate
 	consider := func(p Point) {
 		if (fixed < 0 || p[fixed] == choice) && !closed.has(p) {
-			list = append(list, candidate{p, m.score(p)})
+			list = append(list, candidate{p, m.logExpectedGain(p)})
 		}
 	}
 	steps := []float64{0.3, 0.2, 0.2, 0.1, 0.1, 0.05, 0.02}
-	for i := range nearPoints {
+	for i := range localCandidates {
 		if consider(s.Random(r)); len(m.starts) > 0 {
 			consider(s.Near(m.starts[r.IntN(len(m.starts))], steps[i%len(steps)], changed, r))
 		}
@@ -124,7 +124,7 @@ func (m *frontModel) improve(closed closed, r *rand.Rand) Point {
 	bestFirst := func(a, b candidate) int { return cmp.Compare(b.score, a.score) }
 	for _, step := range steps {
 		slices.SortStableFunc(list, bestFirst)
-		kept := min(len(list), refined)
+		kept := min(len(list), refinedCandidates)
 		list = list[:kept]
 		for i := range perRound {
 			consider(s.Near(list[i%kept].point, step, changed, r))

@@ -35,7 +35,7 @@ func (f frontProblem) search(t *testing.T, propose func(Space, History, uint64) 
 	t.Helper()
 	for len(h.Finished) < trials {
 		p := propose(f.space, h, seed).Point
-		if check(t, f.space, p); h.closed(f.space).has(p) {
+		if check(t, f.space, p); h.unavailablePoints(f.space).has(p) {
 			t.Fatalf("%v is proposed twice", p)
 		}
 		if h.Running = append(h.Running, p); len(h.Running) == 4 {
@@ -50,7 +50,7 @@ func (f frontProblem) search(t *testing.T, propose func(Space, History, uint64) 
 // missing returns the volume between the origin and the reference that no feasible result dominates.
 func (f frontProblem) missing(results []Result) float64 {
 	goals := len(f.reference)
-	return newRegion(feasibleCosts(results), f.reference).gain(make([]float64, goals), slices.Repeat([]float64{1e-9}, goals))
+	return newImprovementRegion(feasibleCosts(results), f.reference).expectedGain(make([]float64, goals), slices.Repeat([]float64{1e-9}, goals))
 }
 
 // This guards the published lead over NSGA-II: Bayes misses at most 0.75 times as much hypervolume.
@@ -109,7 +109,7 @@ func TestBayesExhaustsASpaceWithSeveralGoals(t *testing.T) {
 	} {
 		var h History
 		for p := Bayes(s, h, 1).Point; p != nil; p = Bayes(s, h, 1).Point {
-			if check(t, s, p); h.closed(s).has(p) {
+			if check(t, s, p); h.unavailablePoints(s).has(p) {
 				t.Fatalf("%s: %v is proposed twice", name, p)
 			}
 			r := result(p)

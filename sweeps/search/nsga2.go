@@ -9,40 +9,40 @@ import (
 	"swath/sweeps"
 )
 
-// parentsAtMost is how many of the best points have children.
-const parentsAtMost = 15
+// maxParents is how many of the best points have children.
+const maxParents = 15
 
 // NSGA2 proposes points for several goals at once: children of two points that few others dominate (Deb et al. 2002, A
 // fast and elitist multiobjective genetic algorithm). There are no generations, so no worker waits for another one.
 func NSGA2(s Space, h History, seed uint64) Proposal {
-	number := h.trials()
-	parents := survivors(h.Finished, parentsAtMost)
-	if number < parentsAtMost || len(parents) < 2 {
-		return begin(s, h, seed, number, parentsAtMost)
+	number := h.trialCount()
+	parents := bestByParetoRank(h.Finished, maxParents)
+	if number < maxParents || len(parents) < 2 {
+		return proposeHaltonPoint(s, h, seed, number, maxParents)
 	}
-	r, closed := generator(seed, number, 'n'), h.closed(s)
+	r, closed := newRand(seed, number, 'n'), h.unavailablePoints(s)
 	// The parents are sorted, so the lower of two positions wins a tournament.
 	parent := func() Point { return parents[min(r.IntN(len(parents)), r.IntN(len(parents)))] }
-	for range draws {
+	for range candidateDraws {
 		step := 0.3 * math.Pow(0.1, r.Float64()) // mostly small, sometimes a jump
-		p := s.Near(s.cross(parent(), parent(), r), step, 1/float64(len(s)), r)
+		p := s.Near(s.crossover(parent(), parent(), r), step, 1/float64(len(s)), r)
 		if !closed.has(p) {
 			return Proposal{Point: p, Why: "a crossover of two configurations from the Pareto front"}
 		}
 	}
-	return Proposal{Point: closed.open(s.Random(r), r), Why: "random: the crossovers of the Pareto front were tried"}
+	return Proposal{Point: closed.findAvailable(s.Random(r), r), Why: "random: the crossovers of the Pareto front were tried"}
 }
 
-// survivors returns the best points, front by front. Within a front, points with a larger crowding distance come
+// bestByParetoRank returns the best points, front by front. Within a front, points with a larger crowding distance come
 // first. Points that break a limit follow.
-func survivors(results []Result, most int) (points []Point) {
+func bestByParetoRank(results []Result, limit int) (points []Point) {
 	costs := feasibleCosts(results)
 	for _, front := range sweeps.Fronts(costs, 0) {
-		gaps := gaps(costs, front)
+		gaps := crowdingDistances(costs, front)
 		slices.SortStableFunc(front, func(a, b int) int { return cmp.Compare(gaps[b], gaps[a]) })
 		for _, i := range front {
 			points = append(points, results[i].Point)
-			if len(points) == most {
+			if len(points) == limit {
 				return points
 			}
 		}
@@ -54,7 +54,7 @@ func survivors(results []Result, most int) (points []Point) {
 		}
 	}
 	slices.SortStableFunc(broken, func(a, b Result) int { return cmp.Compare(a.violation(), b.violation()) })
-	for _, f := range broken[:min(len(broken), most-len(points))] {
+	for _, f := range broken[:min(len(broken), limit-len(points))] {
 		points = append(points, f.Point)
 	}
 	return points
@@ -65,16 +65,16 @@ func feasibleCosts(results []Result) [][]float64 {
 	costs := make([][]float64, len(results))
 	for i, f := range results {
 		costs[i] = f.Costs
-		if f.violation() > 0 || slices.ContainsFunc(f.Costs, func(v float64) bool { return !usable(v) }) {
+		if f.violation() > 0 || slices.ContainsFunc(f.Costs, func(v float64) bool { return !isFinite(v) }) {
 			costs[i] = []float64{math.NaN()}
 		}
 	}
 	return costs
 }
 
-// gaps returns the crowding distance of each point of a front: the distance between its neighbours, summed over the
+// crowdingDistances returns the crowding distance of each point of a front: the distance between its neighbours, summed over the
 // goals. The ends of the front have no neighbour on one side, so their distance is infinite.
-func gaps(costs [][]float64, front []int) map[int]float64 {
+func crowdingDistances(costs [][]float64, front []int) map[int]float64 {
 	gap := map[int]float64{}
 	for k := range costs[front[0]] {
 		order := slices.Clone(front)
@@ -89,23 +89,23 @@ func gaps(costs [][]float64, front []int) map[int]float64 {
 	return gap
 }
 
-// cross draws a child of two points. Each of its numbers lies between the parents' numbers, or a little beyond one of
+// crossover draws a child of two points. Each of its numbers lies between the parents' numbers, or a little beyond one of
 // them.
-func (s Space) cross(a, b Point, r *rand.Rand) Point {
+func (s Space) crossover(a, b Point, r *rand.Rand) Point {
 	p := make(Point, len(s))
 	for i := range s {
 		d := &s[i]
 		switch {
 		case math.IsNaN(a[i]) && math.IsNaN(b[i]):
-			p[i] = d.random(r)
+			p[i] = d.randomValue(r)
 		case math.IsNaN(b[i]), r.Float64() < 0.5 && !math.IsNaN(a[i]):
 			p[i] = a[i]
 		case math.IsNaN(a[i]), d.Choices > 0:
 			p[i] = b[i]
 		default:
-			from, to := d.unit(a[i]), d.unit(b[i])
-			p[i] = d.value(from + (1.4*r.Float64()-0.2)*(to-from))
+			from, to := d.toUnit(a[i]), d.toUnit(b[i])
+			p[i] = d.fromUnit(from + (1.4*r.Float64()-0.2)*(to-from))
 		}
 	}
-	return s.settle(p)
+	return s.applyConditions(p)
 }

@@ -58,7 +58,7 @@ func TestNSGA2FindsTheFront(t *testing.T) {
 
 func TestNSGA2IsAFunctionOfTheHistory(t *testing.T) {
 	h := exploreTrade(t, NSGA2, 40, 5)
-	if a, b := NSGA2(mixed, h, 5), NSGA2(mixed, h, 5); mixed.key(a.Point) != mixed.key(b.Point) {
+	if a, b := NSGA2(mixed, h, 5), NSGA2(mixed, h, 5); mixed.pointKey(a.Point) != mixed.pointKey(b.Point) {
 		t.Errorf("%v, then %v", a.Point, b.Point)
 	}
 }
@@ -75,7 +75,7 @@ func TestSurvivorsCoverTheFront(t *testing.T) {
 		results = append(results, Result{Point: Point{x}, Costs: []float64{x, 1 - x}})
 	}
 	kept := map[float64]bool{}
-	for _, p := range survivors(results, 10) {
+	for _, p := range bestByParetoRank(results, 10) {
 		kept[p[0]] = true
 	}
 	for _, x := range []float64{0, 0.25, 0.75, 1} {

@@ -18,17 +18,17 @@ const (
 )
 
 // judgePace stops a trial unless the mean of its configuration's seeds can catch up.
-func (p *Pruner) judgePace(t *training) Verdict {
+func (p *Pruner) judgePace(t *trialCurve) Verdict {
 	at := p.position(t.latest)
 	leader := p.leaderOf(t, at)
 	if leader == nil {
 		return Verdict{}
 	}
-	end := p.endOf(t, leader.complete[0], at)
+	end := p.expectedLastStep(t, leader.complete[0], at)
 	if at.step < minShare*end {
 		return Verdict{}
 	}
-	var best, projected, target mean
+	var best, projected, target runningMean
 	for _, seed := range t.seeds.trials {
 		if p.position(seed.latest).compare(at) < 0 || seed.latest.n == 0 {
 			if seed.ended {
@@ -37,13 +37,13 @@ func (p *Pruner) judgePace(t *training) Verdict {
 			return Verdict{} // the slowest seed decides
 		}
 		now := p.sampleAt(seed, at)
-		half := halfway(seed.samples, now)
+		half := halfwaySample(seed.samples, now)
 		if half.n == 0 {
 			return Verdict{}
 		}
 		best.add(now.best)
 		change := now.best - half.best
-		if leader.complete[0].reported > denseCurve { // one lucky value could hide the gain of all later ones
+		if leader.complete[0].valueCount > denseCurve { // one lucky value could hide the gain of all later ones
 			change -= 3 * (now.variation - half.variation) / float64(now.n-half.n)
 		}
 		projected.add(now.best + p.extrapolate(change, half, now, end))
@@ -63,45 +63,45 @@ func (p *Pruner) judgePace(t *training) Verdict {
 	if best.count > 1 {
 		subject = fmt.Sprintf("the mean best value of %d seeds", best.count)
 	}
-	return stop("at %s, %s is %.6g, and at its present pace it would end at %.6g, short of the %.6g that %s %d had by then",
-		p.describe(t, at), subject, cost(best.value()), cost(projected.value()), cost(target.value()), rival, leader.complete[0].index)
+	return stopVerdict("at %s, %s is %.6g, and at its present pace it would end at %.6g, short of the %.6g that %s %d had by then",
+		p.describePosition(t, at), subject, cost(best.value()), cost(projected.value()), cost(target.value()), rival, leader.complete[0].index)
 }
 
 // judgeDivergence stops a guarded trial if the second half of its curve so far has no finite value. Some scripts print NaN between their
 // validations, so that gap must also be longer than any of the best complete trial.
-func (p *Pruner) judgeDivergence(t *training) Verdict {
+func (p *Pruner) judgeDivergence(t *trialCurve) Verdict {
 	if p.guard == nil || len(p.guard.leaders) == 0 || p.AtEnd(t.index) {
 		return Verdict{}
 	}
 	leader := p.guard.leaders[0].complete[0]
-	needed := max(p.rule.Needs(), 2, (t.reported+1)/2, 2*leader.longestGap+1, int(minShare*float64(leader.reported)))
+	needed := max(p.rule.Needs(), 2, (t.valueCount+1)/2, 2*leader.longestGap+1, int(minShare*float64(leader.valueCount)))
 	if t.gap < needed {
 		return Verdict{}
 	}
-	return stop("its last %d of %d values are NaN or infinite", t.gap, t.reported)
+	return stopVerdict("its last %d of %d values are NaN or infinite", t.gap, t.valueCount)
 }
 
-// mean is a running mean.
-type mean struct {
+// runningMean is a running mean.
+type runningMean struct {
 	sum   float64
 	count int
 }
 
-func (m *mean) add(value float64) {
+func (m *runningMean) add(value float64) {
 	m.sum += value
 	m.count++
 }
 
-func (m *mean) value() float64 { return m.sum / float64(m.count) }
+func (m *runningMean) value() float64 { return m.sum / float64(m.count) }
 
 // leaderOf returns the best complete configuration that could replace a trial, or nil. The trial must not be able to catch up with it
 // in another objective either.
-func (p *Pruner) leaderOf(t *training, at position) *seeds {
-	isRival := p.rivalsOf(t)
+func (p *Pruner) leaderOf(t *trialCurve, at position) *seedGroup {
+	isCompetitor := p.competitorFilter(t)
 	for _, s := range p.guard.leaders {
-		if slices.ContainsFunc(s.complete, func(other *training) bool {
+		if slices.ContainsFunc(s.complete, func(other *trialCurve) bool {
 			// A trial of an older worker has no epochs, so it may have no value at this position.
-			return p.sampleAt(other, at).n > 0 && isRival(other) && !p.gainsInOtherObjective(t, other, at)
+			return p.sampleAt(other, at).n > 0 && isCompetitor(other) && !p.gainsInOtherObjective(t, other, at)
 		}) {
 			return s
 		}
@@ -110,23 +110,23 @@ func (p *Pruner) leaderOf(t *training, at position) *seeds {
 }
 
 // gainsInOtherObjective reports whether a trial's pace in a further objective would take it past the present value of a complete trial.
-func (p *Pruner) gainsInOtherObjective(t, other *training, at position) bool {
+func (p *Pruner) gainsInOtherObjective(t, other *trialCurve, at position) bool {
 	for _, g := range p.criteria.Goals {
-		own, theirs := t.sides[g.Name], other.sides[g.Name]
-		half := halfway(own.samples, own.latest)
+		own, theirs := t.secondaryCurves[g.Name], other.secondaryCurves[g.Name]
+		half := halfwaySample(own.samples, own.latest)
 		if half.n == 0 || theirs.latest.n == 0 {
 			continue
 		}
-		projected := own.latest.value + p.extrapolate(own.latest.value-half.value, half, own.latest, p.endOf(t, other, at))
-		if g.Goal.Better(projected, p.sideValueAt(theirs, p.position(own.latest))) {
+		projected := own.latest.value + p.extrapolate(own.latest.value-half.value, half, own.latest, p.expectedLastStep(t, other, at))
+		if g.Goal.Better(projected, p.secondaryValueAt(theirs, p.position(own.latest))) {
 			return true
 		}
 	}
 	return false
 }
 
-// halfway returns the last sample in the first half of the curve up to now. Its n is 0 if there is none.
-func halfway(samples []sample, now sample) sample {
+// halfwaySample returns the last sample in the first half of the curve up to now. Its n is 0 if there is none.
+func halfwaySample(samples []sample, now sample) sample {
 	for _, s := range slices.Backward(samples) {
 		if s.curve == now.curve && s.n <= now.n/2 {
 			return s
@@ -144,9 +144,9 @@ func (p *Pruner) extrapolate(change float64, half, now sample, end float64) floa
 	return change / (to - from) * (end - to)
 }
 
-// endOf returns the step at which a trial's present curve may end: where the longest complete one did, or later if its length parameter is
+// expectedLastStep returns the step at which a trial's present curve may end: where the longest complete one did, or later if its length parameter is
 // larger than that of the leader. A trial that has outlasted these may run as long again.
-func (p *Pruner) endOf(t, leader *training, at position) float64 {
+func (p *Pruner) expectedLastStep(t, leader *trialCurve, at position) float64 {
 	end := p.endOfCurve(at.curve)
 	for name, length := range t.Lengths {
 		if theirs := leader.Lengths[name]; theirs > 0 {
@@ -174,6 +174,6 @@ func (p *Pruner) endOfCurve(curve int) float64 {
 	return end
 }
 
-func (p *Pruner) lastStep(t *training, curve int) float64 {
+func (p *Pruner) lastStep(t *trialCurve, curve int) float64 {
 	return p.position(p.sampleAt(t, position{curve: curve, step: math.Inf(1)})).step
 }

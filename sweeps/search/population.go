@@ -17,28 +17,28 @@ type Population struct {
 }
 
 // Next implements [Promoter]. The members that are behind go first, so that there are others to compare with.
-func (p Population) Next(runs []Run, fresh bool) (Turn, bool) {
-	went := succeeded(runs)
-	generations := tiers(runs, p.Generations, func(i int) int { return runs[i].Rung })
-	if members := generations[0].began; fresh && members < p.Members {
-		return start(0, fmt.Sprintf("member %d of %d", members+1, p.Members)), true
+func (p Population) Next(runs []Run, hasNewPoints bool) (Turn, bool) {
+	isPromoted := promotedRuns(runs)
+	generations := groupByRung(runs, p.Generations, func(i int) int { return runs[i].Rung })
+	if members := generations[0].startedCount; hasNewPoints && members < p.Members {
+		return newPointDecision(0, fmt.Sprintf("member %d of %d", members+1, p.Members)), true
 	}
 	for rung, g := range generations[:p.Generations-1] {
-		peers := g.ended
-		ready := slices.DeleteFunc(slices.Clone(peers), func(i int) bool { return went[i] })
+		peers := g.endedRuns
+		ready := slices.DeleteFunc(slices.Clone(peers), func(i int) bool { return isPromoted[i] })
 		slices.Sort(ready) // in order of start: the order of the ends is not known, and this one is as good
 		for _, i := range ready {
 			quarter := len(peers) / 4
 			rank := slices.Index(peers, i)
 			turn := Turn{Rung: rung + 1, Of: i, From: i, Why: fmt.Sprintf("rank %d of %d", rank+1, len(peers))}
-			if rank < len(peers)-quarter && !runs[i].failed() {
+			if rank < len(peers)-quarter && !runs[i].hasFailed() {
 				return turn, true
 			}
-			best := slices.DeleteFunc(slices.Clone(peers[:max(quarter, 1)]), func(j int) bool { return j == i || runs[j].failed() })
+			best := slices.DeleteFunc(slices.Clone(peers[:max(quarter, 1)]), func(j int) bool { return j == i || runs[j].hasFailed() })
 			if len(best) == 0 {
 				continue // it failed, and so did all others that have ended
 			}
-			turn.From, turn.Explore = best[generator(p.Seed, len(runs), 'p').IntN(len(best))], true
+			turn.From, turn.Explore = best[newRand(p.Seed, len(runs), 'p').IntN(len(best))], true
 			return turn, true
 		}
 	}
@@ -48,14 +48,14 @@ func (p Population) Next(runs []Run, fresh bool) (Turn, bool) {
 // Perturb returns a point near p, as population based training explores. Each number becomes a fifth larger or
 // smaller, and one value in four is drawn anew. number is the number of the decision.
 func (s Space) Perturb(p Point, seed uint64, number int) Point {
-	r := generator(seed, number, 'x')
+	r := newRand(seed, number, 'x')
 	q := slices.Clone(p)
 	for i := range s {
 		d := &s[i]
 		anew, up := r.IntN(4) == 0, r.IntN(2) == 0
 		switch {
 		case anew || math.IsNaN(p[i]): // the dimension may exist after another change
-			q[i] = d.random(r)
+			q[i] = d.randomValue(r)
 		case d.Choices > 0:
 		default:
 			step := math.Abs(p[i]) / 5
@@ -68,8 +68,8 @@ func (s Space) Perturb(p Point, seed uint64, number int) Point {
 			if !up {
 				step = -step
 			}
-			q[i] = d.near(p[i] + step)
+			q[i] = d.nearestValue(p[i] + step)
 		}
 	}
-	return s.settle(q)
+	return s.applyConditions(q)
 }

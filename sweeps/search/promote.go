@@ -10,7 +10,7 @@ import (
 // Run is one training of a search that promotes: a point with a budget. Its rung, from 0, determines the budget.
 type Run struct {
 	Rung  int
-	First int  // the first run of its line; its own number for a new point
+	First int  // the first run of its lineage; its own number for a new point
 	Ended bool // false while it runs or waits
 	// Value is the result; smaller is better. NaN is a failure: it ranks last, and is never promoted.
 	Value float64
@@ -21,7 +21,7 @@ type Run struct {
 // Turn says what to run next.
 type Turn struct {
 	Rung int
-	// Of is the run whose line continues, and From the run whose training continues. Both are negative for a new
+	// Of is the run whose lineage continues, and SourceRun the run whose training continues. Both are negative for a new
 	// point.
 	Of, From int
 	// Explore says that the new run changes the parameters that it takes over.
@@ -31,34 +31,34 @@ type Turn struct {
 
 // Promoter decides which training runs are worth a larger budget.
 type Promoter interface {
-	// Next decides from the runs so far, in the order in which they began. fresh says that there are new points to
+	// Next decides from the runs so far, in the order in which they began. hasNewPoints says that there are new points to
 	// begin with. Next returns false if nothing can begin before another run has ended. If all runs have ended, the
 	// search is over.
-	Next(runs []Run, fresh bool) (Turn, bool)
+	Next(runs []Run, hasNewPoints bool) (Turn, bool)
 }
 
-// start returns the turn of a new point.
-func start(rung int, why string) Turn { return Turn{Rung: rung, Of: -1, From: -1, Why: why} }
+// newPointDecision returns the decision to start a new point.
+func newPointDecision(rung int, why string) Turn { return Turn{Rung: rung, Of: -1, From: -1, Why: why} }
 
-// tier has the runs of one rung.
-type tier struct {
-	began int   // how many runs began
-	ended []int // indices of the ended runs, the best first; of equal ones the one that began first
+// rungRuns has the runs of one rung.
+type rungRuns struct {
+	startedCount int   // how many runs began
+	endedRuns    []int // indices of the ended runs, the best first; of equal ones the one that began first
 }
 
-// tiers groups the runs by tier. of returns the tier of a run.
-func tiers(runs []Run, many int, of func(run int) int) []tier {
-	list := make([]tier, many)
+// groupByRung groups the runs by rung. groupOf returns the group of a run.
+func groupByRung(runs []Run, count int, groupOf func(run int) int) []rungRuns {
+	list := make([]rungRuns, count)
 	for i, r := range runs {
-		t := &list[of(i)]
-		t.began++
+		t := &list[groupOf(i)]
+		t.startedCount++
 		if r.Ended {
-			t.ended = append(t.ended, i)
+			t.endedRuns = append(t.endedRuns, i)
 		}
 	}
 	for _, t := range list {
-		slices.SortStableFunc(t.ended, func(a, b int) int {
-			return cmp.Or(cmp.Compare(runs[a].violation(), runs[b].violation()), cmp.Compare(worth(runs[a]), worth(runs[b])))
+		slices.SortStableFunc(t.endedRuns, func(a, b int) int {
+			return cmp.Or(cmp.Compare(runs[a].violation(), runs[b].violation()), cmp.Compare(sortValue(runs[a]), sortValue(runs[b])))
 		})
 	}
 	return list
@@ -66,25 +66,25 @@ func tiers(runs []Run, many int, of func(run int) int) []tier {
 
 // violation is the first key by which runs are sorted. A run without a result ranks last, even if it satisfied the constraints.
 func (r Run) violation() float64 {
-	if r.failed() {
+	if r.hasFailed() {
 		return math.Inf(1)
 	}
 	return r.Violation
 }
 
-// worth is the value by which runs are sorted.
-func worth(r Run) float64 {
+// sortValue is the value by which runs are sorted.
+func sortValue(r Run) float64 {
 	if math.IsNaN(r.Value) {
 		return math.Inf(1)
 	}
 	return r.Value
 }
 
-// failed reports whether a run that has ended has no result.
-func (r Run) failed() bool { return !usable(r.Value) }
+// hasFailed reports whether a run that has ended has no result.
+func (r Run) hasFailed() bool { return !isFinite(r.Value) }
 
-// succeeded reports for each run whether it has a successor: the next run of its line, one rung higher.
-func succeeded(runs []Run) []bool {
+// promotedRuns reports for each run whether it has a successor: the next run of its lineage, one rung higher.
+func promotedRuns(runs []Run) []bool {
 	has := make([]bool, len(runs))
 	last := make([]int, len(runs)) // the last run of each line
 	for i, r := range runs {
@@ -108,42 +108,42 @@ type ASHA struct {
 }
 
 // Next implements [Promoter].
-func (a ASHA) Next(runs []Run, fresh bool) (Turn, bool) {
-	went := succeeded(runs)
-	rungs := tiers(runs, a.Rungs, func(i int) int { return runs[i].Rung })
+func (a ASHA) Next(runs []Run, hasNewPoints bool) (Turn, bool) {
+	isPromoted := promotedRuns(runs)
+	rungs := groupByRung(runs, a.Rungs, func(i int) int { return runs[i].Rung })
 	for rung := a.Rungs - 2; rung >= 0; rung-- {
-		list := rungs[rung].ended
+		list := rungs[rung].endedRuns
 		for rank, i := range list[:int(float64(len(list))/a.Eta)] {
-			if !went[i] && !runs[i].failed() {
-				return promotion(i, rung+1, rank, len(list), a.Eta), true
+			if !isPromoted[i] && !runs[i].hasFailed() {
+				return promotionDecision(i, rung+1, rank, len(list), a.Eta), true
 			}
 		}
 	}
-	if turn, is := a.guarded(runs, rungs, went); is {
+	if turn, ok := a.guardPromotion(runs, rungs, isPromoted); ok {
 		return turn, true
 	}
-	if fresh {
-		return start(0, "a new configuration"), true
+	if hasNewPoints {
+		return newPointDecision(0, "a new configuration"), true
 	}
 	top := 0
 	for rung, t := range rungs {
-		if t.began > len(t.ended) {
+		if t.startedCount > len(t.endedRuns) {
 			return Turn{}, false
 		}
-		if t.began > 0 {
+		if t.startedCount > 0 {
 			top = rung
 		}
 	}
-	list := rungs[top].ended
-	if top+1 == a.Rungs || len(list) == 0 || runs[list[0]].failed() {
+	list := rungs[top].endedRuns
+	if top+1 == a.Rungs || len(list) == 0 || runs[list[0]].hasFailed() {
 		return Turn{}, false
 	}
-	return promotion(list[0], top+1, 0, len(list), a.Eta), true
+	return promotionDecision(list[0], top+1, 0, len(list), a.Eta), true
 }
 
-// promotion returns the turn that promotes a run.
-func promotion(i, rung, rank, of int, eta float64) Turn {
-	return Turn{Rung: rung, Of: i, From: i, Why: fmt.Sprintf("rank %d of %d; the best 1/%g are promoted", rank+1, of, eta)}
+// promotionDecision returns the decision that promotes a run.
+func promotionDecision(i, rung, rank, total int, eta float64) Turn {
+	return Turn{Rung: rung, Of: i, From: i, Why: fmt.Sprintf("rank %d of %d; the best 1/%g are promoted", rank+1, total, eta)}
 }
 
 // Brackets are the rounds of Hyperband (Li et al. 2018, arXiv 1603.06560, algorithm 1). The first bracket begins with
@@ -160,15 +160,15 @@ type Brackets struct {
 
 func (b Brackets) passes() int { return max(b.Passes, 1) }
 
-// points is how many new points a bracket has. first is the rung on which the bracket begins.
-func (b Brackets) points(first int) int {
+// newPointCount is how many new points a bracket has. first is the rung on which the bracket begins.
+func (b Brackets) newPointCount(first int) int {
 	s := float64(b.Rungs - 1 - first) // as in the paper
 	return int(math.Ceil(float64(b.Rungs) / (s + 1) * math.Pow(b.Eta, s) * (1 - 1e-12)))
 }
 
-// sizes returns how many runs a bracket has on each rung, from the rung first on, on which it begins with this many
+// rungSizes returns how many runs a bracket has on each rung, from the rung first on, on which it begins with this many
 // points.
-func (b Brackets) sizes(first, points int) []int {
+func (b Brackets) rungSizes(first, points int) []int {
 	sizes := make([]int, b.Rungs-first)
 	for i := range sizes {
 		sizes[i] = max(int(float64(points)*math.Pow(b.Eta, -float64(i))*(1+1e-12)), 1)
@@ -179,7 +179,7 @@ func (b Brackets) sizes(first, points int) []int {
 // Size is how many runs all brackets have together.
 func (b Brackets) Size() (n int) {
 	for first := range b.Rungs {
-		for _, size := range b.sizes(first, b.points(first)) {
+		for _, size := range b.rungSizes(first, b.newPointCount(first)) {
 			n += size
 		}
 	}
@@ -187,20 +187,20 @@ func (b Brackets) Size() (n int) {
 }
 
 // First is how many new points the first bracket has.
-func (b Brackets) First() int64 { return int64(b.points(0)) }
+func (b Brackets) First() int64 { return int64(b.newPointCount(0)) }
 
 // Entry returns the rung on which the new point with this number begins; false if there are fewer points.
-func (b Brackets) Entry(number int64) (rung int, is bool) {
+func (b Brackets) Entry(number int64) (rung int, ok bool) {
 	each := int64(0) // the new points of a pass
 	for first := range b.Rungs {
-		each += int64(b.points(first))
+		each += int64(b.newPointCount(first))
 	}
 	if number/each >= int64(b.passes()) {
 		return 0, false
 	}
 	number %= each
 	for first := range b.Rungs {
-		number -= int64(b.points(first))
+		number -= int64(b.newPointCount(first))
 		if number < 0 {
 			return first, true
 		}
@@ -209,49 +209,49 @@ func (b Brackets) Entry(number int64) (rung int, is bool) {
 }
 
 // Next implements [Promoter].
-func (b Brackets) Next(runs []Run, fresh bool) (Turn, bool) {
-	went := succeeded(runs)
-	// New points fill one bracket after the other. So the bracket of a run follows from the rung on which its line began, and
-	// from the number of lines that began there before.
-	begun, brackets := make([]int, b.Rungs), make([]int, len(runs))
+func (b Brackets) Next(runs []Run, hasNewPoints bool) (Turn, bool) {
+	isPromoted := promotedRuns(runs)
+	// New points fill one bracket after the other. So the bracket of a run follows from the rung on which its lineage began, and
+	// from the number of lineages that began there before.
+	started, brackets := make([]int, b.Rungs), make([]int, len(runs))
 	for i, r := range runs {
 		if r.First == i {
-			brackets[i] = begun[r.Rung]/b.points(r.Rung)*b.Rungs + r.Rung
-			begun[r.Rung]++
+			brackets[i] = started[r.Rung]/b.newPointCount(r.Rung)*b.Rungs + r.Rung
+			started[r.Rung]++
 		}
 		brackets[i] = brackets[r.First]
 	}
-	many := min(begun[0]/b.points(0)+1, b.passes()) * b.Rungs
-	all := tiers(runs, many*b.Rungs, func(i int) int { return brackets[i]*b.Rungs + runs[i].Rung })
-	for number := range many {
+	bracketCount := min(started[0]/b.newPointCount(0)+1, b.passes()) * b.Rungs
+	all := groupByRung(runs, bracketCount*b.Rungs, func(i int) int { return brackets[i]*b.Rungs + runs[i].Rung })
+	for number := range bracketCount {
 		first := number % b.Rungs
 		bracket := all[number*b.Rungs : (number+1)*b.Rungs]
-		expected := bracket[first].began
-		if fresh && expected < b.points(first) {
-			return start(first, fmt.Sprintf("a new configuration in bracket %d of %d", number+1, b.Rungs*b.passes())), true
+		expected := bracket[first].startedCount
+		if hasNewPoints && expected < b.newPointCount(first) {
+			return newPointDecision(first, fmt.Sprintf("a new configuration in bracket %d of %d", number+1, b.Rungs*b.passes())), true
 		}
 		if expected == 0 {
 			continue // no new points were left for this bracket
 		}
-		sizes := b.sizes(first, expected)
+		sizes := b.rungSizes(first, expected)
 		for rung := first; rung+1 < b.Rungs; rung++ {
-			list := bracket[rung].ended
+			list := bracket[rung].endedRuns
 			good := 0
-			goOn := sizes[rung+1-first]
+			promotions := sizes[rung+1-first]
 			for rank, i := range list {
-				if runs[i].failed() {
+				if runs[i].hasFailed() {
 					break
 				}
 				good++
 				// All runs that have not ended yet may still turn out better. After a rerun, a rung may have more runs than expected.
-				if sure := rank+max(expected-len(list), 0) < goOn; sure && !went[i] {
-					return promotion(i, rung+1, rank, len(list), b.Eta), true
+				if sure := rank+max(expected-len(list), 0) < promotions; sure && !isPromoted[i] {
+					return promotionDecision(i, rung+1, rank, len(list), b.Eta), true
 				}
 			}
 			if len(list) == expected {
-				goOn = min(goOn, good) // failed runs are not promoted
+				promotions = min(promotions, good) // failed runs are not promoted
 			}
-			expected = goOn
+			expected = promotions
 		}
 	}
 	return Turn{}, false

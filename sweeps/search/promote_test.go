@@ -26,7 +26,7 @@ func promoted(t *testing.T, p Promoter, workers, most, points int, value func(li
 			n := Run{Rung: turn.Rung, First: len(runs)}
 			if turn.Of >= 0 {
 				of, from := runs[turn.Of], runs[turn.From]
-				if !of.Ended || !from.Ended || from.failed() || turn.Rung != from.Rung+1 || of.Rung != from.Rung || succeeded(runs)[turn.Of] {
+				if !of.Ended || !from.Ended || from.hasFailed() || turn.Rung != from.Rung+1 || of.Rung != from.Rung || promotedRuns(runs)[turn.Of] {
 					t.Fatalf("run %d goes on from %+v in the line of %+v", len(runs), from, of)
 				}
 				n.First = of.First
@@ -65,7 +65,7 @@ func onRungs(runs []Run, rungs int) []int {
 func TestBracketsAreThoseOfThePaper(t *testing.T) {
 	b := Brackets{Rungs: 5, Eta: 3}
 	for first, want := range [][]int{{81, 27, 9, 3, 1}, {34, 11, 3, 1}, {15, 5, 1}, {8, 2}, {5}} {
-		if got := b.sizes(first, b.points(first)); !slices.Equal(got, want) {
+		if got := b.rungSizes(first, b.newPointCount(first)); !slices.Equal(got, want) {
 			t.Errorf("the bracket that begins on rung %d has %v runs, want %v", first, got, want)
 		}
 	}
@@ -83,7 +83,7 @@ func TestBracketsPromoteTheBest(t *testing.T) {
 			t.Fatalf("%d workers: %d runs, want %d", workers, len(runs), b.Size())
 		}
 		for first := range b.Rungs {
-			for rung, size := range b.sizes(first, b.points(first)) {
+			for rung, size := range b.rungSizes(first, b.newPointCount(first)) {
 				var began, went []float64
 				for _, r := range runs {
 					if runs[r.First].Rung == first && r.Rung == first+rung {
@@ -113,7 +113,7 @@ func TestBracketsPromoteTheBest(t *testing.T) {
 		}
 		return float64(line)
 	})
-	if n := onRungs(runs, 4); n[0] != b.points(0) || n[3] == 0 || len(runs) >= b.Size() {
+	if n := onRungs(runs, 4); n[0] != b.newPointCount(0) || n[3] == 0 || len(runs) >= b.Size() {
 		t.Errorf("runs on the rungs: %v", n)
 	}
 }

@@ -17,18 +17,18 @@ import (
 // Trials are compared at equal progress, which is the step of a value or its epoch (see epochs.go). A step that goes back begins a new curve, such as
 // the next fold of a cross-validation, and that curve is compared with the same curve of the other trials.
 type Pruner struct {
-	rule   Rule
-	bands  []int // of a Hyperband rule
-	counts bool  // the rule is W&B's, which ignores steps
-	guard  *guard
+	rule         Rule
+	bands        []int // of a Hyperband rule
+	ignoresSteps bool  // the rule is W&B's, which ignores steps
+	guard        *guard
 	// criteria decide which trials may stop a trial; see competitors.go.
 	criteria Criteria
-	trials   map[int64]*training
-	// ladder caches the sorted values of all trials that have reached a position. rungs are its keys, in order.
-	ladder  map[position][]float64
-	rungs   []position
-	lengths lengths
-	epochs  epochTable
+	trials   map[int64]*trialCurve
+	// valueCache caches the sorted values of all trials that have reached a position. cachedPositions are its keys, in order.
+	valueCache      map[position][]float64
+	cachedPositions []position
+	lengths         curveLengths
+	epochs          epochTable
 }
 
 // position is a point of progress that is comparable between trials.
@@ -47,7 +47,7 @@ type sample struct {
 	curve, n    int // n counts the values of the curve, from 1
 	step        float64
 	tie         int // counts the earlier values with the same epoch, because printed epochs are rounded
-	place       epochPlace
+	place       epochPosition
 	variation   float64 // the sum of the distances between successive values
 	value, best float64 // best is the best value of the curve so far
 }
@@ -61,17 +61,17 @@ type Entrant struct {
 	Reruns        int              // how often a user has replaced its result
 }
 
-// training is a pruner's state for one trial.
-type training struct {
+// trialCurve is a pruner's state for one trial.
+type trialCurve struct {
 	Entrant
 
-	index    int64
-	sides    map[string]sideCurve // by metric
-	last     sweeps.Point         // as reported
-	reported int                  // the number of values, including NaN and infinities
+	index           int64
+	secondaryCurves map[string]secondaryCurve // by metric
+	last            sweeps.Point              // as reported
+	valueCount      int                       // the number of values, including NaN and infinities
 	// gap counts the latest values in a row that are not finite, and longestGap is the most that there were.
 	gap, longestGap int
-	result          bool // the last value was the trial's result
+	hasResult       bool // the last value was the trial's result
 	curve           int
 	origin          float64 // the step before the current curve, if the steps were numbered across curves
 
@@ -81,29 +81,29 @@ type training struct {
 	sampled bool   // latest is on the schedule
 	latest  sample // n is 0 before the first value
 	band    sample // at the last band that the current curve has reached
-	// improved is the last value that Plateau counted as an improvement.
-	improved sample
+	// lastImprovement is the last value that Plateau counted as an improvement.
+	lastImprovement sample
 
 	ended bool
-	seeds *seeds // nil without a guard
-	// decided is what was decided about the trial before its values were restored.
-	decided sweeps.Pruning
+	seeds *seedGroup // nil without a guard
+	// storedDecisions is what was decided about the trial before its values were restored.
+	storedDecisions sweeps.Pruning
 }
 
 // NewPruner returns a pruner that applies a rule.
 func NewPruner(rule Rule) *Pruner {
-	p := &Pruner{rule: rule, trials: map[int64]*training{}, ladder: map[position][]float64{}}
+	p := &Pruner{rule: rule, trials: map[int64]*trialCurve{}, valueCache: map[position][]float64{}}
 	guarded := false
 	switch r := rule.(type) {
 	case Hyperband:
 		p.bands = r.Bands()
-		p.counts = !r.ASHA
+		p.ignoresSteps = !r.ASHA
 		guarded = r.Guard
 	case Median:
 		guarded = r.Guard
 	}
 	if guarded {
-		p.guard = &guard{configurations: map[string]*seeds{}, ends: map[int]float64{}}
+		p.guard = &guard{configurations: map[string]*seedGroup{}, ends: map[int]float64{}}
 	}
 	return p
 }
@@ -111,7 +111,7 @@ func NewPruner(rule Rule) *Pruner {
 // Begin announces a trial that starts from scratch, and drops its earlier values.
 func (p *Pruner) Begin(trial int64, e Entrant) {
 	p.Drop(trial)
-	t := &training{Entrant: e, index: trial}
+	t := &trialCurve{Entrant: e, index: trial}
 	p.trials[trial] = t
 	if p.guard != nil {
 		p.guard.add(t)
@@ -126,7 +126,7 @@ func (p *Pruner) Drop(trial int64) {
 	}
 	delete(p.trials, trial)
 	if t.latest.n > 0 {
-		p.clearLadder()
+		p.clearValueCache()
 	}
 	if p.guard != nil {
 		p.guard.remove(t)
@@ -143,9 +143,9 @@ func (p *Pruner) End(trial int64, complete bool) {
 	if !complete || t.latest.n == 0 {
 		return
 	}
-	before := p.lengths.perEpoch()
-	if p.lengths.add(t); p.lengths.perEpoch() != before {
-		p.clearLadder()
+	before := p.lengths.reportsOncePerEpoch()
+	if p.lengths.add(t); p.lengths.reportsOncePerEpoch() != before {
+		p.clearValueCache()
 	}
 	if p.guard != nil {
 		p.guard.addComplete(t)
@@ -157,7 +157,7 @@ func (p *Pruner) End(trial int64, complete bool) {
 func (p *Pruner) Recall(trial int64, decided sweeps.Pruning) {
 	t := p.trials[trial]
 	if t != nil && p.guard != nil {
-		t.decided = decided
+		t.storedDecisions = decided
 	}
 }
 
@@ -165,7 +165,7 @@ func (p *Pruner) Recall(trial int64, decided sweeps.Pruning) {
 // position that it has long passed.
 func (p *Pruner) Restore(trial int64, point sweeps.Point) {
 	t := p.trials[trial]
-	if p.take(t, point) && p.guard != nil {
+	if p.acceptPoint(t, point) && p.guard != nil {
 		p.restoreStop(t)
 	}
 }
@@ -174,7 +174,7 @@ func (p *Pruner) Restore(trial int64, point sweeps.Point) {
 // trials that have not begun.
 func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
 	t := p.trials[trial]
-	isFinite := p.take(t, point)
+	isFinite := p.acceptPoint(t, point)
 	if t == nil || t.Exempt {
 		return Verdict{}
 	}
@@ -190,34 +190,34 @@ func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
 	return Verdict{}
 }
 
-// take records a point, and reports whether it is a new finite value of the trial's curve.
-func (p *Pruner) take(t *training, point sweeps.Point) bool {
+// acceptPoint records a point, and reports whether it is a new finite value of the trial's curve.
+func (p *Pruner) acceptPoint(t *trialCurve, point sweeps.Point) bool {
 	if t == nil || point.Partial {
 		return false
 	}
-	if point.Anew && t.reported > 0 { // a better source of the metric was found
-		p.clearLadder()
-		*t = training{Entrant: t.Entrant, index: t.index, sides: t.sides, seeds: t.seeds, decided: t.decided}
+	if point.Anew && t.valueCount > 0 { // a better source of the metric was found
+		p.clearValueCache()
+		*t = trialCurve{Entrant: t.Entrant, index: t.index, secondaryCurves: t.secondaryCurves, seeds: t.seeds, storedDecisions: t.storedDecisions}
 	}
-	t.result = point.Result
-	if t.result || (t.reported > 0 && Repeats(point, t.last)) {
+	t.hasResult = point.Result
+	if t.hasResult || (t.valueCount > 0 && Repeats(point, t.last)) {
 		return false
 	}
-	if t.reported > 0 && !p.counts && BeginsCurve(point, t.last) {
+	if t.valueCount > 0 && !p.ignoresSteps && BeginsCurve(point, t.last) {
 		t.curve, t.origin = t.curve+1, 0
 		if before := t.last.Progress(); point.Progress() > before {
 			t.origin = before
 		}
 	}
 	t.last = point
-	t.reported++
-	if !usable(point.Value) {
+	t.valueCount++
+	if !isFinite(point.Value) {
 		t.gap++
 		t.longestGap = max(t.longestGap, t.gap)
 		return false
 	}
 	t.gap = 0
-	p.record(t, point)
+	p.addSample(t, point)
 	return true
 }
 
@@ -232,7 +232,7 @@ func BeginsCurve(point, previous sweeps.Point) bool {
 // Reported returns how many values a trial has reported, without repetitions and its result.
 func (p *Pruner) Reported(trial int64) int {
 	if t := p.trials[trial]; t != nil {
-		return t.reported
+		return t.valueCount
 	}
 	return 0
 }
@@ -242,9 +242,9 @@ func Repeats(p, previous sweeps.Point) bool {
 	return p.Step == previous.Step && p.LineEpoch == previous.LineEpoch && (p.Step > 0 || p.Value == previous.Value)
 }
 
-// record adds a finite value to a trial's curve.
-func (p *Pruner) record(t *training, point sweeps.Point) {
-	p.noteEpoch(point)
+// addSample adds a finite value to a trial's curve.
+func (p *Pruner) addSample(t *trialCurve, point sweeps.Point) {
+	p.recordEpoch(point)
 	previous := t.latest
 	reached := p.position(previous) // the end of the first epoch changes it
 	s := sample{curve: t.curve, n: 1, step: point.Progress() - t.origin, place: previous.place.next(point), value: point.Value, best: point.Value}
@@ -258,8 +258,8 @@ func (p *Pruner) record(t *training, point sweeps.Point) {
 		t.next, t.band = 1, sample{}
 	}
 	t.latest, t.sampled = s, s.n == t.next
-	if r, is := p.rule.(Plateau); is && (s.n == 1 || s.value < t.improved.value-r.MinDelta) {
-		t.improved = s
+	if r, ok := p.rule.(Plateau); ok && (s.n == 1 || s.value < t.lastImprovement.value-r.MinDelta) {
+		t.lastImprovement = s
 	}
 	if t.sampled {
 		t.next += max(1, s.n/20)
@@ -271,41 +271,41 @@ func (p *Pruner) record(t *training, point sweeps.Point) {
 	if t.sampled || atBand {
 		t.samples = append(t.samples, s)
 	}
-	// The trial has now reached the rungs since its previous value.
+	// The trial has now reached the cached positions since its previous value.
 	first, now := 0, p.position(s)
 	if previous.n > 0 {
-		first = sort.Search(len(p.rungs), func(i int) bool { return p.rungs[i].compare(reached) > 0 })
+		first = sort.Search(len(p.cachedPositions), func(i int) bool { return p.cachedPositions[i].compare(reached) > 0 })
 	}
-	for _, rung := range p.rungs[first:] {
+	for _, rung := range p.cachedPositions[first:] {
 		if rung.compare(now) > 0 {
 			break
 		}
 		if value, has := p.valueAt(t, rung); has {
-			i, _ := slices.BinarySearch(p.ladder[rung], value)
-			p.ladder[rung] = slices.Insert(p.ladder[rung], i, value)
+			i, _ := slices.BinarySearch(p.valueCache[rung], value)
+			p.valueCache[rung] = slices.Insert(p.valueCache[rung], i, value)
 		}
 	}
 }
 
-// byCount reports whether progress is the number of values instead of the step.
-func (p *Pruner) byCount() bool { return p.counts || p.lengths.perEpoch() }
+// comparesByCount reports whether progress is the number of values instead of the step.
+func (p *Pruner) comparesByCount() bool { return p.ignoresSteps || p.lengths.reportsOncePerEpoch() }
 
 func (p *Pruner) position(s sample) position {
-	if p.byCount() {
+	if p.comparesByCount() {
 		return position{s.curve, float64(s.n), 0}
 	}
-	if p.byEpoch() {
+	if p.comparesByEpoch() {
 		return position{s.curve, s.place.progress(), 0}
 	}
 	return position{s.curve, s.step, s.tie}
 }
 
-// describe names a position on a trial's curve.
-func (p *Pruner) describe(t *training, at position) string {
+// describePosition names a position on a trial's curve.
+func (p *Pruner) describePosition(t *trialCurve, at position) string {
 	text := "step " + strconv.FormatFloat(at.step, 'f', -1, 64)
-	if p.byCount() {
+	if p.comparesByCount() {
 		text = fmt.Sprintf("iteration %.0f", at.step)
-	} else if t.last.HasEpoch || p.byEpoch() {
+	} else if t.last.HasEpoch || p.comparesByEpoch() {
 		text = fmt.Sprintf("epoch %.6g", at.step)
 	}
 	if at.curve > 0 {
@@ -316,7 +316,7 @@ func (p *Pruner) describe(t *training, at position) string {
 
 // valueAt returns a trial's last value up to a position. It is false if the trial has not reached the position, or had
 // not yet reported on that curve.
-func (p *Pruner) valueAt(t *training, at position) (float64, bool) {
+func (p *Pruner) valueAt(t *trialCurve, at position) (float64, bool) {
 	if t.latest.n == 0 || p.position(t.latest).compare(at) < 0 {
 		return 0, false
 	}
@@ -325,7 +325,7 @@ func (p *Pruner) valueAt(t *training, at position) (float64, bool) {
 }
 
 // sampleAt returns a trial's last sample up to a position, on the same curve. Its n is 0 if there is none.
-func (p *Pruner) sampleAt(t *training, at position) sample {
+func (p *Pruner) sampleAt(t *trialCurve, at position) sample {
 	s := t.latest
 	if p.position(s).compare(at) > 0 {
 		i := sort.Search(len(t.samples), func(i int) bool { return p.position(t.samples[i]).compare(at) > 0 })
@@ -340,12 +340,12 @@ func (p *Pruner) sampleAt(t *training, at position) sample {
 	return s
 }
 
-// maxRungs bounds the ladder. Only trials that all report at different steps need more.
-const maxRungs = 1024
+// maxCachedPositions bounds the value cache. Only trials that all report at different steps need more.
+const maxCachedPositions = 1024
 
 // valuesAt returns the sorted values at a position of all trials that have one.
 func (p *Pruner) valuesAt(at position) []float64 {
-	values, cached := p.ladder[at]
+	values, cached := p.valueCache[at]
 	if cached {
 		return values
 	}
@@ -355,17 +355,17 @@ func (p *Pruner) valuesAt(at position) []float64 {
 		}
 	}
 	slices.Sort(values)
-	if len(p.rungs) == maxRungs {
-		p.clearLadder()
+	if len(p.cachedPositions) == maxCachedPositions {
+		p.clearValueCache()
 	}
-	i, _ := slices.BinarySearchFunc(p.rungs, at, position.compare)
-	p.rungs, p.ladder[at] = slices.Insert(p.rungs, i, at), values
+	i, _ := slices.BinarySearchFunc(p.cachedPositions, at, position.compare)
+	p.cachedPositions, p.valueCache[at] = slices.Insert(p.cachedPositions, i, at), values
 	return values
 }
 
-func (p *Pruner) clearLadder() {
-	clear(p.ladder)
-	p.rungs = nil
+func (p *Pruner) clearValueCache() {
+	clear(p.valueCache)
+	p.cachedPositions = nil
 	if p.guard != nil {
 		clear(p.guard.ends) // the measure of progress may have changed
 	}

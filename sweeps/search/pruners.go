@@ -16,8 +16,8 @@ func NewPruners(rule Rule, criteria Criteria) *Pruners {
 	return &Pruners{rule: rule, criteria: criteria, byProblem: map[string]*Pruner{}, problems: map[int64]string{}}
 }
 
-// of returns the pruner of a trial. If the trial has not begun, that pruner ignores it.
-func (p *Pruners) of(trial int64) *Pruner {
+// prunerOf returns the pruner of a trial. If the trial has not begun, that pruner ignores it.
+func (p *Pruners) prunerOf(trial int64) *Pruner {
 	problem := p.problems[trial]
 	if p.byProblem[problem] == nil {
 		p.byProblem[problem] = NewPruner(p.rule)
@@ -30,31 +30,33 @@ func (p *Pruners) of(trial int64) *Pruner {
 func (p *Pruners) Begin(trial int64, e Entrant) {
 	p.Drop(trial)
 	p.problems[trial] = e.Problem
-	p.of(trial).Begin(trial, e)
+	p.prunerOf(trial).Begin(trial, e)
 }
 
 // Drop calls [Pruner.Drop].
-func (p *Pruners) Drop(trial int64) { p.of(trial).Drop(trial) }
+func (p *Pruners) Drop(trial int64) { p.prunerOf(trial).Drop(trial) }
 
 // End calls [Pruner.End].
-func (p *Pruners) End(trial int64, complete bool) { p.of(trial).End(trial, complete) }
+func (p *Pruners) End(trial int64, complete bool) { p.prunerOf(trial).End(trial, complete) }
 
 // Report calls [Pruner.Report].
 func (p *Pruners) Report(trial int64, point sweeps.Point) Verdict {
-	return p.of(trial).Report(trial, point)
+	return p.prunerOf(trial).Report(trial, point)
 }
 
 // Reported calls [Pruner.Reported].
-func (p *Pruners) Reported(trial int64) int { return p.of(trial).Reported(trial) }
+func (p *Pruners) Reported(trial int64) int { return p.prunerOf(trial).Reported(trial) }
 
 // AtEnd calls [Pruner.AtEnd].
-func (p *Pruners) AtEnd(trial int64) bool { return p.of(trial).AtEnd(trial) }
+func (p *Pruners) AtEnd(trial int64) bool { return p.prunerOf(trial).AtEnd(trial) }
 
 // Recall calls [Pruner.Recall].
-func (p *Pruners) Recall(trial int64, decided sweeps.Pruning) { p.of(trial).Recall(trial, decided) }
+func (p *Pruners) Recall(trial int64, decided sweeps.Pruning) {
+	p.prunerOf(trial).Recall(trial, decided)
+}
 
 // Restore calls [Pruner.Restore].
-func (p *Pruners) Restore(trial int64, point sweeps.Point) { p.of(trial).Restore(trial, point) }
+func (p *Pruners) Restore(trial int64, point sweeps.Point) { p.prunerOf(trial).Restore(trial, point) }
 
 // Note calls [Pruner.Note].
-func (p *Pruners) Note(trial int64, point sweeps.Point) { p.of(trial).Note(trial, point) }
+func (p *Pruners) Note(trial int64, point sweeps.Point) { p.prunerOf(trial).Note(trial, point) }

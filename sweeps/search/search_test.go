@@ -39,11 +39,11 @@ func explore(t *testing.T, s Space, f func(Point) float64, propose func(Space, H
 	for len(h.Finished) < trials {
 		p := propose(s, h, seed)
 		if p.Why == "" {
-			t.Fatalf("proposal %d has no reason", h.trials())
+			t.Fatalf("proposal %d has no reason", h.trialCount())
 		}
 		check(t, s, p.Point)
-		if h.closed(s).has(p.Point) {
-			t.Fatalf("proposal %d repeats %v", h.trials(), p.Point)
+		if h.unavailablePoints(s).has(p.Point) {
+			t.Fatalf("proposal %d repeats %v", h.trialCount(), p.Point)
 		}
 		if h.Running = append(h.Running, p.Point); len(h.Running) == parallel {
 			h.Finished = append(h.Finished, Result{Point: h.Running[0], Value: f(h.Running[0])})
@@ -58,7 +58,7 @@ func check(t *testing.T, s Space, p Point) {
 	t.Helper()
 	for i, d := range s {
 		switch v := p[i]; {
-		case math.IsNaN(v) == s.exists(p, i):
+		case math.IsNaN(v) == s.dimensionExists(p, i):
 			t.Fatalf("%s is %v at %v", d.Name, v, p)
 		case math.IsNaN(v):
 		case d.Choices > 0 && (v != math.Floor(v) || v < 0 || v >= float64(d.Choices)),
@@ -71,7 +71,7 @@ func check(t *testing.T, s Space, p Point) {
 func lowest(h History) float64 {
 	best := math.Inf(1)
 	for _, f := range h.Finished {
-		if usable(f.Value) {
+		if isFinite(f.Value) {
 			best = min(best, f.Value)
 		}
 	}
@@ -99,7 +99,7 @@ func TestMethodsFindGoodPoints(t *testing.T) {
 }
 
 // Short training runs show where the best long ones are, although all long ones so far lie elsewhere.
-func TestShortTrainingsCount(t *testing.T) {
+func TestShortTrainingRunsCount(t *testing.T) {
 	s := Space{{Name: "lr", Low: 1e-5, High: 1, Log: true}, {Name: "epochs", Low: 1, High: 27, Log: true, Aim: 27}}
 	value := func(p Point) float64 { return math.Pow(math.Log10(p[0])+3, 2) + 2/p[1] }
 	var h History
@@ -117,11 +117,11 @@ func TestShortTrainingsCount(t *testing.T) {
 				t.Errorf("%s proposes %v epochs, want 27", name, p[1])
 			}
 			if name == "bayes" && math.Abs(math.Log10(p[0])+3) > 0.5 {
-				t.Errorf("%s proposes a rate of %.2g, and short trainings are best at 0.001", name, p[0])
+				t.Errorf("%s proposes a rate of %.2g, and short training runs are best at 0.001", name, p[0])
 			}
 		}
 	}
-	if closed := h.closed(s); !closed.has(Point{h.Finished[10].Point[0], 27}) {
+	if closed := h.unavailablePoints(s); !closed.has(Point{h.Finished[10].Point[0], 27}) {
 		t.Error("a point may be tried again with another budget")
 	}
 }
@@ -175,7 +175,7 @@ func TestEqualResults(t *testing.T) {
 func TestProposalsAreAFunctionOfTheHistory(t *testing.T) {
 	for name, propose := range methods {
 		h := explore(t, mixed, loss, propose, 30, 3, 7)
-		if a, b := propose(mixed, h, 7), propose(mixed, h, 7); mixed.key(a.Point) != mixed.key(b.Point) || a.Why != b.Why {
+		if a, b := propose(mixed, h, 7), propose(mixed, h, 7); mixed.pointKey(a.Point) != mixed.pointKey(b.Point) || a.Why != b.Why {
 			t.Errorf("%s proposes %v, then %v", name, a, b)
 		}
 	}
@@ -237,7 +237,7 @@ func TestManyResults(t *testing.T) {
 	testutil.E2E(t)
 	var h History
 	r := rand.New(rand.NewPCG(3, 1))
-	for range 2 * modelled {
+	for range 2 * maxModelResults {
 		p := mixed.Random(r)
 		h.Finished = append(h.Finished, Result{Point: p, Value: loss(p)})
 	}
@@ -247,7 +247,7 @@ func TestManyResults(t *testing.T) {
 		h.Finished = append(h.Finished, Result{Point: p, Value: loss(p)})
 	}
 	if found := lowest(h); found > known/2 {
-		t.Errorf("after %d random trials with a lowest loss of %.4f, six further ones find %.4f", 2*modelled, known, found)
+		t.Errorf("after %d random trials with a lowest loss of %.4f, six further ones find %.4f", 2*maxModelResults, known, found)
 	}
 }
 
@@ -267,11 +267,11 @@ func TestMiddleOfARange(t *testing.T) {
 		{Dimension{Low: 0.001, High: 0.999}, 0.5},
 		{Dimension{Low: 1, High: 101, Integer: true}, 51},
 	} {
-		if got := c.d.value(0.5); math.Abs(got-c.middle) > 1e-9 {
+		if got := c.d.fromUnit(0.5); math.Abs(got-c.middle) > 1e-9 {
 			t.Errorf("%+v: the middle is %g, want %g", c.d, got, c.middle)
 		}
 		for _, v := range []float64{c.d.Low, c.middle, c.d.High} {
-			if got := c.d.value(c.d.unit(v)); math.Abs(got-v) > 1e-12 {
+			if got := c.d.fromUnit(c.d.toUnit(v)); math.Abs(got-v) > 1e-12 {
 				t.Errorf("%+v: %g comes back as %g", c.d, v, got)
 			}
 		}
@@ -286,10 +286,10 @@ func TestScalesHaveNoCliff(t *testing.T) {
 		func(r float64) Dimension { return Dimension{Low: 0.5 / r, High: 1 - 0.5/r} },
 	} {
 		d := ends(2)
-		before := (d.value(0.25) - d.Low) / (d.High - d.Low)
+		before := (d.fromUnit(0.25) - d.Low) / (d.High - d.Low)
 		for ratio := 2.0; ratio < 500; ratio *= 1.01 {
 			d := ends(ratio)
-			at := (d.value(0.25) - d.Low) / (d.High - d.Low)
+			at := (d.fromUnit(0.25) - d.Low) / (d.High - d.Low)
 			if math.Abs(at-before) > 0.01 {
 				t.Errorf("from %g to %g, a quarter of the points lie in the first %.3f of the range, and in %.3f of a range that is a little narrower", d.Low, d.High, at, before)
 			}
@@ -322,16 +322,16 @@ func TestGradients(t *testing.T) {
 		p := s.Random(r)
 		h.Finished = append(h.Finished, Result{Point: p, Value: math.Sin(5*p[0]) + p[1]*p[2]})
 	}
-	g, ok := fit(s, h)
+	g, ok := fitGaussianProcess(s, h)
 	if !ok {
 		t.Fatal("no model for 15 results")
 	}
 
-	slopes(t, "setting of the model", g.surprise, []float64{-0.5, 0.3, 0.1, -3, -1, 0.3, -2, -1, 0, 0})
-	g, _ = fit(s, h)
+	slopes(t, "setting of the model", g.negativeLogPosterior, []float64{-0.5, 0.3, 0.1, -3, -1, 0.3, -2, -1, 0, 0})
+	g, _ = fitGaussianProcess(s, h)
 	slopes(t, "expected improvement", func(x, gradient []float64) float64 {
 		full := make([]float64, 3)
-		v := g.scoreGradient([]float64{x[0], x[1], 1}, full)
+		v := g.logExpectedImprovementGradient([]float64{x[0], x[1], 1}, full)
 		copy(gradient, full)
 		return v
 	}, []float64{0.31, 0.62})
@@ -339,7 +339,7 @@ func TestGradients(t *testing.T) {
 
 func TestMinimise(t *testing.T) {
 	x := []float64{-1.2, 1}
-	minimise(func(x, g []float64) float64 { // Rosenbrock's valley, its bottom at (1, 1)
+	minimizeLBFGS(func(x, g []float64) float64 { // Rosenbrock's valley, its bottom at (1, 1)
 		a, b := 1-x[0], x[1]-x[0]*x[0]
 		g[0], g[1] = -2*a-400*x[0]*b, 200*b
 		return a*a + 100*b*b

@@ -28,7 +28,7 @@ type Dimension struct {
 	// any it always exists.
 	Parent int
 	When   []int
-	// Exists replaces When for any other condition. Parent is then one of the dimensions that it reads.
+	// Exists replaces WhenChoices for any other condition. Parent is then one of the dimensions that it reads.
 	Exists func(Point) bool
 }
 
@@ -64,30 +64,30 @@ type History struct {
 	MixesEarly bool
 }
 
-func (h History) initial() int { return cmp.Or(h.Initial, Spread) }
+func (h History) initialPoints() int { return cmp.Or(h.Initial, Spread) }
 
-// trials is the number of the next proposal, from 0.
-func (h History) trials() int { return len(h.Finished) + len(h.Running) }
+// trialCount is the number of the next proposal, from 0.
+func (h History) trialCount() int { return len(h.Finished) + len(h.Running) }
 
-// begins reports whether too little is known for a model. With earlier results, a search learns from its first
+// isInInitialPhase reports whether too little is known for a model. With earlier results, a search learns from its first
 // proposal on.
-func (h History) begins() bool {
+func (h History) isInInitialPhase() bool {
 	if h.Earlier > 0 {
 		return false
 	}
-	return h.trials() < h.initial() || len(h.Finished) < 2
+	return h.trialCount() < h.initialPoints() || len(h.Finished) < 2
 }
 
-// flat reports whether all results are equal, so that a model would learn nothing from them.
-func (h History) flat() bool {
-	values, ok := finite(h.Finished)
+// allResultsEqual reports whether all results are equal, so that a model would learn nothing from them.
+func (h History) allResultsEqual() bool {
+	values, ok := imputeDiverged(h.Finished)
 	return ok && slices.Min(values) == slices.Max(values) && !slices.ContainsFunc(h.Finished, func(r Result) bool { return len(r.Over) > 0 })
 }
 
-// room returns how far beyond the near end of a range the logarithm of its scale is infinite; 0 if the scale is even there.
+// logScaleOffset returns how far beyond the near end of a range the logarithm of its scale is infinite; 0 if the scale is even there.
 // nearest and farthest are the distances of the range's ends from the natural end of all values, such as 0 for a rate. If
 // their ratio is 100, the scale is the logarithm of this distance. Below that the scale gradually becomes even.
-func room(nearest, farthest float64) float64 {
+func logScaleOffset(nearest, farthest float64) float64 {
 	const wide, narrow = 100, 10
 	if nearest <= 0 || farthest/nearest < narrow {
 		return 0
@@ -97,7 +97,7 @@ func room(nearest, farthest float64) float64 {
 
 // Scale returns the mapping to the scale on which a search draws random points, and its inverse. For a range such as 0.0001 to
 // 0.1 that is the logarithm, because many published sweep files give a learning rate as a plain range. For 0 to 0.99, as of a
-// momentum or a discount, it is the logarithm of the distance from 1. The model of [Bayes] bends this scale; see bend.
+// momentum or a discount, it is the logarithm of the distance from 1. The model of [Bayes] warps this scale; see inputWarp.
 func (d *Dimension) Scale() (to, from func(float64) float64) {
 	same := func(v float64) float64 { return v }
 	if d.Log {
@@ -106,9 +106,9 @@ func (d *Dimension) Scale() (to, from func(float64) float64) {
 	if d.Integer {
 		return same, same
 	}
-	small, nearOne := room(d.Low, d.High), 0.0
+	small, nearOne := logScaleOffset(d.Low, d.High), 0.0
 	if d.Low >= 0 {
-		nearOne = room(1-d.High, 1-d.Low)
+		nearOne = logScaleOffset(1-d.High, 1-d.Low)
 	}
 	low, high := d.Low-small, d.High+nearOne // where the logarithms are infinite
 	switch {
@@ -122,41 +122,41 @@ func (d *Dimension) Scale() (to, from func(float64) float64) {
 	return same, same
 }
 
-// bounds returns the ends of the range on its scale. An integer is the middle of a cell of width 1, so that both ends
+// scaledBounds returns the ends of the range on its scale. An integer is the middle of a cell of width 1, so that both ends
 // are as likely as the numbers between them.
-func (d *Dimension) bounds(to func(float64) float64) (low, high float64) {
+func (d *Dimension) scaledBounds(to func(float64) float64) (low, high float64) {
 	if d.Integer {
 		return to(d.Low - 0.5), to(d.High + 0.5)
 	}
 	return to(d.Low), to(d.High)
 }
 
-// unit maps a number to the unit interval, where the models work. A choice stays as it is.
-func (d *Dimension) unit(value float64) float64 {
+// toUnit maps a number to the unit interval, where the models work. A choice stays as it is.
+func (d *Dimension) toUnit(value float64) float64 {
 	if d.Choices > 0 || math.IsNaN(value) {
 		return value
 	}
 	to, _ := d.Scale()
-	low, high := d.bounds(to)
+	low, high := d.scaledBounds(to)
 	if high == low {
 		return 0.5
 	}
 	return (to(value) - low) / (high - low)
 }
 
-// value is the inverse of unit; it rounds to values that the dimension has.
-func (d *Dimension) value(unit float64) float64 {
+// fromUnit is the inverse of toUnit; it rounds to values that the dimension has.
+func (d *Dimension) fromUnit(unit float64) float64 {
 	if d.Choices > 0 {
 		return min(max(math.Floor(unit), 0), float64(d.Choices-1))
 	}
 	to, from := d.Scale()
-	low, high := d.bounds(to)
+	low, high := d.scaledBounds(to)
 	v := from(low + min(max(unit, 0), 1)*(high-low))
-	return d.near(v)
+	return d.nearestValue(v)
 }
 
-// near returns the value of a number's dimension that is nearest to v.
-func (d *Dimension) near(v float64) float64 {
+// nearestValue returns the value of a number's dimension that is nearest to v.
+func (d *Dimension) nearestValue(v float64) float64 {
 	v = min(max(v, d.Low), d.High)
 	switch {
 	case d.Integer:
@@ -167,26 +167,26 @@ func (d *Dimension) near(v float64) float64 {
 	return v
 }
 
-// random draws a value of the dimension.
-func (d *Dimension) random(r *rand.Rand) float64 {
+// randomValue draws a value of the dimension.
+func (d *Dimension) randomValue(r *rand.Rand) float64 {
 	if d.Choices > 0 {
 		return float64(r.IntN(d.Choices))
 	}
-	return d.value(r.Float64())
+	return d.fromUnit(r.Float64())
 }
 
 // Has reports whether a point has values for exactly the dimensions that exist at it.
 func (s Space) Has(p Point) bool {
 	for i := range s {
-		if s.exists(p, i) == math.IsNaN(p[i]) {
+		if s.dimensionExists(p, i) == math.IsNaN(p[i]) {
 			return false
 		}
 	}
 	return true
 }
 
-// exists says whether a dimension exists at a point.
-func (s Space) exists(p Point, i int) bool {
+// dimensionExists says whether a dimension exists at a point.
+func (s Space) dimensionExists(p Point, i int) bool {
 	d := &s[i]
 	if d.Exists != nil {
 		return d.Exists(p)
@@ -194,20 +194,20 @@ func (s Space) exists(p Point, i int) bool {
 	if len(d.When) == 0 {
 		return true
 	}
-	return s.exists(p, d.Parent) && slices.Contains(d.When, int(p[d.Parent]))
+	return s.dimensionExists(p, d.Parent) && slices.Contains(d.When, int(p[d.Parent]))
 }
 
-// settle puts NaN where a dimension does not exist, and the aim where there is one. It returns p.
-func (s Space) settle(p Point) Point {
+// applyConditions puts NaN where a dimension does not exist, and the target budget where there is one. It returns p.
+func (s Space) applyConditions(p Point) Point {
 	// A dimension that has just come into existence needs a value before other conditions read it.
 	for i := range s {
 		if d := &s[i]; d.Exists != nil && math.IsNaN(p[i]) {
-			p[i] = d.value(0.5)
+			p[i] = d.fromUnit(0.5)
 		}
 	}
 	for i := range s {
 		switch {
-		case !s.exists(p, i):
+		case !s.dimensionExists(p, i):
 			p[i] = math.NaN()
 		case s[i].Aim != 0:
 			p[i] = s[i].Aim
@@ -220,9 +220,9 @@ func (s Space) settle(p Point) Point {
 func (s Space) Random(r *rand.Rand) Point {
 	p := make(Point, len(s))
 	for i := range s {
-		p[i] = s[i].random(r)
+		p[i] = s[i].randomValue(r)
 	}
-	return s.settle(p)
+	return s.applyConditions(p)
 }
 
 // Near draws a point around p: at least one dimension changes, the others with the given
@@ -234,53 +234,53 @@ func (s Space) Near(p Point, step, probability float64, r *rand.Rand) Point {
 		d := &s[i]
 		switch {
 		case math.IsNaN(p[i]): // the dimension may exist after another change
-			q[i] = d.random(r)
+			q[i] = d.randomValue(r)
 		case i != always && r.Float64() > probability:
 		case d.Choices > 0:
 			if r.Float64() < 0.5 {
-				q[i] = d.random(r)
+				q[i] = d.randomValue(r)
 			}
 		default:
-			u := d.unit(p[i]) + step*r.NormFloat64()
+			u := d.toUnit(p[i]) + step*r.NormFloat64()
 			if u < 0 {
 				u = -u
 			} else if u > 1 {
 				u = 2 - u
 			}
-			q[i] = d.value(u)
+			q[i] = d.fromUnit(u)
 			if d.Integer && q[i] == p[i] {
 				q[i] = min(max(q[i]+float64(2*r.IntN(2)-1), d.Low), d.High)
 			}
 		}
 	}
-	return s.settle(q)
+	return s.applyConditions(q)
 }
 
-// closed has the points that must not be proposed: points that were tried, and excluded ones.
-type closed struct {
-	space    Space
-	tried    map[string]bool
-	excluded func(Point) bool
+// unavailablePoints has the points that must not be proposed: points that were tried, and excluded ones.
+type unavailablePoints struct {
+	space      Space
+	triedKeys  map[string]bool
+	isExcluded func(Point) bool
 }
 
-func (h History) closed(s Space) closed {
-	c := closed{s, make(map[string]bool, h.trials()), h.Excluded}
+func (h History) unavailablePoints(s Space) unavailablePoints {
+	c := unavailablePoints{s, make(map[string]bool, h.trialCount()), h.Excluded}
 	for _, f := range h.Finished {
 		if !f.Estimate {
-			c.tried[s.key(f.Point)] = true
+			c.triedKeys[s.pointKey(f.Point)] = true
 		}
 	}
 	for _, p := range slices.Concat(h.Running, h.Tried) {
-		c.tried[s.key(p)] = true
+		c.triedKeys[s.pointKey(p)] = true
 	}
 	return c
 }
 
-// alike is how far apart two real numbers may be that count as equal, as a part of their range.
-const alike = 1e-4
+// pointTolerance is how far apart two real numbers may be that count as equal, as a part of their range.
+const pointTolerance = 1e-4
 
-// key is the same for points that need not both be tried.
-func (s Space) key(p Point) string {
+// pointKey is the same for points that need not both be tried.
+func (s Space) pointKey(p Point) string {
 	var b []byte
 	for i, v := range p {
 		d := &s[i]
@@ -288,34 +288,34 @@ func (s Space) key(p Point) string {
 			continue
 		}
 		if d.Choices == 0 && !d.Integer {
-			v = math.Round(d.unit(v) / alike)
+			v = math.Round(d.toUnit(v) / pointTolerance)
 		}
 		b = append(strconv.AppendFloat(b, v, 'g', -1, 64), ' ')
 	}
 	return string(b)
 }
 
-func (c closed) has(p Point) bool {
-	return c.tried[c.space.key(p)] || (c.excluded != nil && c.excluded(p))
+func (c unavailablePoints) has(p Point) bool {
+	return c.triedKeys[c.space.pointKey(p)] || (c.isExcluded != nil && c.isExcluded(p))
 }
 
-// drawn is how many random points are drawn before the space counts as closed. Then a finite space of at most
-// enumerated points is searched point by point.
+// maxRandomDraws is how many random points are drawn before the space counts as exhausted. Then a finite space of at most
+// maxEnumeratedPoints points is searched point by point.
 const (
-	drawn      = 10_000
-	enumerated = 100_000
+	maxRandomDraws      = 10_000
+	maxEnumeratedPoints = 100_000
 )
 
-// open returns p if it may be proposed, else a random point that may; nil if there is none.
-func (c closed) open(p Point, r *rand.Rand) Point {
-	for range drawn {
+// findAvailable returns p if it may be proposed, else a random point that may; nil if there is none.
+func (c unavailablePoints) findAvailable(p Point, r *rand.Rand) Point {
+	for range maxRandomDraws {
 		if !c.has(p) {
 			return p
 		}
 		p = c.space.Random(r)
 	}
 	var found Point
-	c.space.each(func(p Point) bool {
+	c.space.forEachPoint(func(p Point) bool {
 		if !c.has(p) {
 			found = slices.Clone(p)
 		}
@@ -324,30 +324,30 @@ func (c closed) open(p Point, r *rand.Rand) Point {
 	return found
 }
 
-// each visits the points of a finite space that is not too large, until visit returns false.
-func (s Space) each(visit func(Point) bool) {
+// forEachPoint visits the points of a finite space that is not too large, until visit returns false.
+func (s Space) forEachPoint(visit func(Point) bool) {
 	size := 1.0
 	for i := range s {
-		size *= s[i].count()
+		size *= s[i].valueCount()
 	}
-	if size > enumerated {
+	if size > maxEnumeratedPoints {
 		return
 	}
 	for n := range int(size) {
 		p := make(Point, len(s))
 		for i := range s {
 			d := &s[i]
-			p[i] = d.Low + float64(n%int(d.count()))
-			n /= int(d.count())
+			p[i] = d.Low + float64(n%int(d.valueCount()))
+			n /= int(d.valueCount())
 		}
-		if !visit(s.settle(p)) {
+		if !visit(s.applyConditions(p)) {
 			return
 		}
 	}
 }
 
-// count is how many values the dimension has.
-func (d *Dimension) count() float64 {
+// valueCount is how many values the dimension has.
+func (d *Dimension) valueCount() float64 {
 	switch {
 	case d.Aim != 0:
 		return 1
@@ -359,7 +359,7 @@ func (d *Dimension) count() float64 {
 	return math.Inf(1)
 }
 
-// generator is the source of random numbers for one proposal.
-func generator(seed uint64, number int, purpose uint64) *rand.Rand {
+// newRand is the source of random numbers for one proposal.
+func newRand(seed uint64, number int, purpose uint64) *rand.Rand {
 	return rand.New(rand.NewPCG(seed^0x9e3779b97f4a7c15, uint64(number)<<8|purpose))
 }

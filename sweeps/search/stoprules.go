@@ -13,7 +13,7 @@ type Rule interface {
 	// Needs is the number of values that a trial must report before the rule can stop it.
 	Needs() int
 	// judge decides about a trial that has just reported a finite value.
-	judge(p *Pruner, t *training) Verdict
+	judge(p *Pruner, t *trialCurve) Verdict
 }
 
 // Verdict says whether to stop a trial.
@@ -26,7 +26,7 @@ type Verdict struct {
 // cost is a value on the scale where smaller is better.
 type cost float64
 
-func stop(format string, args ...any) Verdict { return Verdict{true, format, args} }
+func stopVerdict(format string, args ...any) Verdict { return Verdict{true, format, args} }
 
 // Why explains why the trial is stopped. It is empty if the trial continues.
 func (v Verdict) Why(goal sweeps.Goal) string {
@@ -35,7 +35,7 @@ func (v Verdict) Why(goal sweeps.Goal) string {
 	}
 	args := slices.Clone(v.args)
 	for i, a := range args {
-		if c, is := a.(cost); is {
+		if c, ok := a.(cost); ok {
 			args[i] = goal.Cost(float64(c))
 		}
 	}
@@ -80,7 +80,7 @@ func (h Hyperband) Bands() []int {
 func (h Hyperband) Needs() int { return h.Bands()[0] }
 
 // judge compares a trial at the last band that it has reached.
-func (h Hyperband) judge(p *Pruner, t *training) Verdict {
+func (h Hyperband) judge(p *Pruner, t *trialCurve) Verdict {
 	if t.band.n == 0 {
 		return Verdict{}
 	}
@@ -99,8 +99,8 @@ func (h Hyperband) judge(p *Pruner, t *training) Verdict {
 	if h.ASHA {
 		name = "asha"
 	}
-	return stop("%s: at %s, %.6g ranks %d of %d; only the best 1/%g continue, with %.6g or better",
-		name, p.describe(t, at), cost(s.own), s.rank()+1, len(s.values), h.Eta, cost(s.threshold))
+	return stopVerdict("%s: at %s, %.6g ranks %d of %d; only the best 1/%g continue, with %.6g or better",
+		name, p.describePosition(t, at), cost(s.trialValue), s.rank()+1, len(s.values), h.Eta, cost(s.threshold))
 }
 
 // Median stops a trial whose best value is worse than the median of all trials at the same step.
@@ -113,7 +113,7 @@ type Median struct {
 // Needs implements [Rule].
 func (m Median) Needs() int { return m.MinIter }
 
-func (m Median) judge(p *Pruner, t *training) Verdict {
+func (m Median) judge(p *Pruner, t *trialCurve) Verdict {
 	if t.latest.n < m.MinIter || !t.sampled {
 		return Verdict{}
 	}
@@ -127,8 +127,8 @@ func (m Median) judge(p *Pruner, t *training) Verdict {
 	if !behind {
 		return Verdict{}
 	}
-	return stop("median: at %s, the best value so far is %.6g, and the median of %d trials is %.6g",
-		p.describe(t, at), cost(s.own), len(s.values), cost(s.threshold))
+	return stopVerdict("median: at %s, the best value so far is %.6g, and the median of %d trials is %.6g",
+		p.describePosition(t, at), cost(s.trialValue), len(s.values), cost(s.threshold))
 }
 
 // Threshold stops a trial whose value is worse than a limit.
@@ -140,11 +140,11 @@ type Threshold struct {
 // Needs implements [Rule].
 func (r Threshold) Needs() int { return r.MinIter }
 
-func (r Threshold) judge(p *Pruner, t *training) Verdict {
+func (r Threshold) judge(p *Pruner, t *trialCurve) Verdict {
 	if t.latest.n < r.MinIter || t.latest.value <= r.Limit {
 		return Verdict{}
 	}
-	return stop("threshold: at %s, %.6g is worse than the threshold of %.6g", p.describe(t, p.position(t.latest)), cost(t.latest.value), cost(r.Limit))
+	return stopVerdict("threshold: at %s, %.6g is worse than the threshold of %.6g", p.describePosition(t, p.position(t.latest)), cost(t.latest.value), cost(r.Limit))
 }
 
 // Plateau stops a trial that no longer improves.
@@ -156,10 +156,10 @@ type Plateau struct {
 // Needs implements [Rule].
 func (r Plateau) Needs() int { return r.Patience + 1 }
 
-func (r Plateau) judge(_ *Pruner, t *training) Verdict {
-	since := t.latest.n - t.improved.n
+func (r Plateau) judge(_ *Pruner, t *trialCurve) Verdict {
+	since := t.latest.n - t.lastImprovement.n
 	if since < r.Patience {
 		return Verdict{}
 	}
-	return stop("plateau: no improvement on %.6g for %d iterations", cost(t.improved.value), since)
+	return stopVerdict("plateau: no improvement on %.6g for %d iterations", cost(t.lastImprovement.value), since)
 }

@@ -9,15 +9,15 @@ import (
 // The constants of the tree-structured Parzen estimator (Watanabe 2023, arXiv 2304.11127). It has one kernel over all
 // dimensions, so it learns which values are good together.
 const (
-	goodShare   = 0.1
-	goodAtMost  = 25
-	draws       = 64
-	widthFactor = 0.7
-	leastWidth  = 0.005
+	goodShare      = 0.1
+	maxGoodResults = 25
+	candidateDraws = 64
+	widthFactor    = 0.7
+	minBandwidth   = 0.005
 )
 
-// estimate is a density over the space: a kernel around each point, and a uniform part.
-type estimate struct {
+// parzenEstimator is a density over the space: a kernel around each point, and a uniform part.
+type parzenEstimator struct {
 	space  Space
 	points [][]float64 // in units; NaN where a dimension does not exist
 	weight []float64   // of each kernel, then of the uniform part; their sum is 1
@@ -30,11 +30,11 @@ type estimate struct {
 	numbers [][][3]float64
 }
 
-// units returns the coordinates that a density sees. It does not see a dimension with an aim.
-func (s Space) units(p Point) []float64 {
+// unitCoordinates returns the coordinates that a density sees. It does not see a dimension with a target budget.
+func (s Space) unitCoordinates(p Point) []float64 {
 	x := make([]float64, len(s))
 	for i := range s {
-		x[i] = s[i].unit(p[i])
+		x[i] = s[i].toUnit(p[i])
 		if s[i].Aim != 0 {
 			x[i] = math.NaN()
 		}
@@ -42,10 +42,10 @@ func (s Space) units(p Point) []float64 {
 	return x
 }
 
-// newEstimate makes a density from points, each with its weight.
-func newEstimate(s Space, points [][]float64, weight []float64) *estimate {
+// newParzenEstimator makes a density from points, each with its weight.
+func newParzenEstimator(s Space, points [][]float64, weight []float64) *parzenEstimator {
 	n := float64(len(points))
-	e := &estimate{space: s, points: points, width: make([]float64, len(s)), spread: min(max(2/(n+1), 0.05), 0.8)}
+	e := &parzenEstimator{space: s, points: points, width: make([]float64, len(s)), spread: min(max(2/(n+1), 0.05), 0.8)}
 	sum := 0.0
 	for _, w := range weight {
 		sum += w
@@ -76,7 +76,7 @@ func newEstimate(s Space, points [][]float64, weight []float64) *estimate {
 			}
 		}
 		mean /= count
-		least := max(leastWidth, leastWidth*10/min(100, n+1))
+		least := max(minBandwidth, minBandwidth*10/min(100, n+1))
 		if s[d].Integer && !s[d].Log {
 			least = max(least, 0.25/(s[d].High-s[d].Low+1))
 		}
@@ -94,7 +94,7 @@ func newEstimate(s Space, points [][]float64, weight []float64) *estimate {
 
 // logDensity is the logarithm of the density at a point in units. A dimension that only one of point and
 // kernel has counts as uniform.
-func (e *estimate) logDensity(x []float64) float64 {
+func (e *parzenEstimator) logDensity(x []float64) float64 {
 	logs := slices.Clone(e.logs)
 	kernels := logs[:len(e.points)]
 	for d, v := range x {
@@ -132,7 +132,7 @@ func (e *estimate) logDensity(x []float64) float64 {
 }
 
 // draw draws a random point from the density.
-func (e *estimate) draw(r *rand.Rand) Point {
+func (e *parzenEstimator) draw(r *rand.Rand) Point {
 	kernel, u := 0, r.Float64()
 	for kernel < len(e.points) && u > e.weight[kernel] {
 		u -= e.weight[kernel]
@@ -147,20 +147,20 @@ func (e *estimate) draw(r *rand.Rand) Point {
 		}
 		switch {
 		case math.IsNaN(center), dim.Choices > 0 && r.Float64() < e.spread:
-			p[d] = dim.random(r)
+			p[d] = dim.randomValue(r)
 		case dim.Choices > 0:
 			p[d] = center
 		default:
 			low, high := normalCDF(-center/e.width[d]), normalCDF((1-center)/e.width[d])
-			p[d] = dim.value(center + e.width[d]*normalQuantile(low+(high-low)*r.Float64()))
+			p[d] = dim.fromUnit(center + e.width[d]*normalQuantile(low+(high-low)*r.Float64()))
 		}
 	}
-	return e.space.settle(p)
+	return e.space.applyConditions(p)
 }
 
-// comparable returns the results whose budgets are equal, where the space has an aim. A density cannot tell a good point from
+// resultsOfOneBudget returns the results whose budgets are equal, where the space has a target budget. A density cannot tell a good point from
 // a long training. It takes the largest budget that enough results have.
-func (s Space) comparable(results []Result) []Result {
+func (s Space) resultsOfOneBudget(results []Result) []Result {
 	budget := slices.IndexFunc(s, func(d Dimension) bool { return d.Aim != 0 })
 	if budget < 0 {
 		return results
@@ -172,7 +172,7 @@ func (s Space) comparable(results []Result) []Result {
 	}
 	longest := least
 	for at, group := range groups {
-		if len(group) >= max(len(s)+2, spreadStart) {
+		if len(group) >= max(len(s)+2, initialPointCount) {
 			longest = max(longest, at)
 		}
 	}
@@ -181,18 +181,18 @@ func (s Space) comparable(results []Result) []Result {
 
 // TPE proposes a point that is likely among the good results and unlikely among the others.
 func TPE(s Space, h History, seed uint64) Proposal {
-	if h.begins() {
-		return Start(s, h, seed, h.trials())
+	if h.isInInitialPhase() {
+		return Start(s, h, seed, h.trialCount())
 	}
-	r, closed := generator(seed, h.trials(), 't'), h.closed(s)
-	h.Finished = s.comparable(h.Finished)
-	values := ranked(h.Finished)
+	r, closed := newRand(seed, h.trialCount(), 't'), h.unavailablePoints(s)
+	h.Finished = s.resultsOfOneBudget(h.Finished)
+	values := penalizedValues(h.Finished)
 	order := sortedIndices(values)
-	goods := min(goodAtMost, int(math.Ceil(goodShare*float64(len(order)))))
+	goods := min(maxGoodResults, int(math.Ceil(goodShare*float64(len(order)))))
 	var good, bad [][]float64
 	var goodWeight, badWeight []float64
 	for rank, i := range order {
-		x := s.units(h.Finished[i].Point)
+		x := s.unitCoordinates(h.Finished[i].Point)
 		if rank < goods {
 			good = append(good, x)
 			goodWeight = append(goodWeight, math.Log(float64(goods)+1)-math.Log(float64(rank)+1))
@@ -201,23 +201,23 @@ func TPE(s Space, h History, seed uint64) Proposal {
 		}
 	}
 	for _, p := range h.Running { // so that parallel workers get different points
-		bad, badWeight = append(bad, s.units(p)), append(badWeight, 1)
+		bad, badWeight = append(bad, s.unitCoordinates(p)), append(badWeight, 1)
 	}
-	likely, unlikely := newEstimate(s, good, goodWeight), newEstimate(s, bad, badWeight)
+	likely, unlikely := newParzenEstimator(s, good, goodWeight), newParzenEstimator(s, bad, badWeight)
 	var best Point
 	top := math.Inf(-1)
-	for range draws {
+	for range candidateDraws {
 		p := likely.draw(r)
 		if closed.has(p) {
 			continue
 		}
-		x := s.units(p)
+		x := s.unitCoordinates(p)
 		if score := likely.logDensity(x) - unlikely.logDensity(x); score > top {
 			best, top = p, score
 		}
 	}
 	if best == nil {
-		return Proposal{Point: closed.open(s.Random(r), r), Why: "random: all likely configurations were tried"}
+		return Proposal{Point: closed.findAvailable(s.Random(r), r), Why: "random: all likely configurations were tried"}
 	}
 	return Proposal{Point: best, Why: "density of the best results"}
 }

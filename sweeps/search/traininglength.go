@@ -30,34 +30,34 @@ func OnePerEpoch(lengths map[string]int64, values int64) bool {
 	return false
 }
 
-// lengths describes the curves of the complete trials.
-type lengths struct {
+// curveLengths describes the curves of the complete trials.
+type curveLengths struct {
 	complete map[int]bool // the numbers of values after which a trial ended on its own
 	step     float64      // the last step of the first complete trial
-	// epochs and others record whether a trial did, or did not, report once per epoch. uneven records different last steps.
-	epochs, others, uneven bool
-	lacksEpochs            bool // a trial's lines had no epoch beside their step
+	// somePerEpoch and someNotPerEpoch record whether a trial did, or did not, report once per epoch. lastStepsDiffer records different last steps.
+	somePerEpoch, someNotPerEpoch, lastStepsDiffer bool
+	lacksEpochs                                    bool // a trial's lines had no epoch beside their step
 }
 
-func (l *lengths) add(t *training) {
+func (l *curveLengths) add(t *trialCurve) {
 	if l.complete == nil {
 		l.complete, l.step = map[int]bool{}, t.latest.step
 	}
-	l.complete[t.reported] = true
+	l.complete[t.valueCount] = true
 	l.lacksEpochs = l.lacksEpochs || t.latest.place.epoch == 0
-	l.uneven = l.uneven || l.step != t.latest.step
+	l.lastStepsDiffer = l.lastStepsDiffer || l.step != t.latest.step
 	if !OnePerEpoch(t.Lengths, int64(t.latest.n)) {
-		l.others = true
+		l.someNotPerEpoch = true
 	} else if t.latest.step > float64(t.latest.n) {
-		l.epochs = true
+		l.somePerEpoch = true
 	}
 }
 
-// perEpoch reports whether trials report once per epoch, with a step that counts batches. The n-th values are then at equal
+// reportsOncePerEpoch reports whether trials report once per epoch, with a step that counts batches. The n-th values are then at equal
 // progress, even if the batch size gives them different steps. The evidence is a parameter for the epochs, or complete trials
 // that all have the same number of values but end at different steps. Printed epochs need no inference; see epochs.go.
-func (l *lengths) perEpoch() bool {
-	isInferred := (l.epochs && !l.others) || (l.uneven && len(l.complete) == 1)
+func (l *curveLengths) reportsOncePerEpoch() bool {
+	isInferred := (l.somePerEpoch && !l.someNotPerEpoch) || (l.lastStepsDiffer && len(l.complete) == 1)
 	return isInferred && l.lacksEpochs
 }
 
@@ -70,12 +70,12 @@ func (p *Pruner) AtEnd(trial int64) bool {
 		return false
 	}
 	for _, length := range t.Lengths {
-		if length > 0 && (length == int64(t.reported) || float64(length) == t.last.Progress()) {
+		if length > 0 && (length == int64(t.valueCount) || float64(length) == t.last.Progress()) {
 			return true
 		}
 	}
 	// Scripts with their own early stopping end after any number of values. If all of these lengths counted, no trial could be stopped.
-	complete, n := p.lengths.complete, t.reported
+	complete, n := p.lengths.complete, t.valueCount
 	isUsualLength := complete[n] && !(complete[n-1] && complete[n+1])
-	return t.result || isUsualLength
+	return t.hasResult || isUsualLength
 }

@@ -6,26 +6,26 @@ import (
 	"slices"
 )
 
-// finite replaces the value of diverged training runs by the worst finite value. It returns false if no run has a
+// imputeDiverged replaces the value of diverged training runs by the worst finite value. It returns false if no run has a
 // value.
-func finite(results []Result) (values []float64, ok bool) {
+func imputeDiverged(results []Result) (values []float64, ok bool) {
 	worst := math.Inf(-1)
 	for _, r := range results {
-		if usable(r.Value) {
+		if isFinite(r.Value) {
 			worst = max(worst, r.Value)
 		}
 	}
 	values = make([]float64, len(results))
 	for i, r := range results {
 		values[i] = worst
-		if usable(r.Value) {
+		if isFinite(r.Value) {
 			values[i] = r.Value
 		}
 	}
 	return values, !math.IsInf(worst, -1)
 }
 
-func usable(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
+func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
 // normalQuantile is the inverse of the normal distribution function.
 func normalQuantile(p float64) float64 { return math.Sqrt2 * math.Erfinv(2*p-1) }
@@ -33,10 +33,10 @@ func normalQuantile(p float64) float64 { return math.Sqrt2 * math.Erfinv(2*p-1) 
 // normalCDF is the normal distribution function.
 func normalCDF(x float64) float64 { return 0.5 * math.Erfc(-x/math.Sqrt2) }
 
-// squash prepares values for a Gaussian process, and scales them to mean 0 and deviation 1. The better half keeps its
+// compressOutliers prepares values for a Gaussian process, and scales them to mean 0 and deviation 1. The better half keeps its
 // shape. The worse half becomes quantiles of a normal distribution as wide as the better half. So a loss of 1e8 does
 // not hide the differences that matter.
-func squash(values []float64) []float64 {
+func compressOutliers(values []float64) []float64 {
 	n := len(values)
 	sorted := slices.Sorted(slices.Values(values))
 	median := sorted[n/2]
@@ -65,11 +65,11 @@ func squash(values []float64) []float64 {
 			out[i] = median + spread*normalQuantile(min(rank, 1-0.5/float64(n)))
 		}
 	}
-	standardise(out)
+	standardize(out)
 	return out
 }
 
-func standardise(values []float64) {
+func standardize(values []float64) {
 	var mean, square float64
 	for _, v := range values {
 		mean += v / float64(len(values))

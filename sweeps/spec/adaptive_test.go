@@ -171,8 +171,8 @@ func TestRepeatedPointsCountOnce(t *testing.T) {
 			t.Errorf("trial %d has another point than the first of its three", i)
 		}
 	}
-	axes, space := p.spec.Space.axes()
-	h := p.history(axes, space, rows[:8], -1)
+	axes, space := p.spec.Space.searchAxes()
+	h := p.searchHistory(axes, space, rows[:8], -1)
 	if len(h.Finished) != 3 || len(h.Running) != 0 {
 		t.Errorf("8 trials of 3 points are %d results and %d running points", len(h.Finished), len(h.Running))
 	}

@@ -15,13 +15,13 @@ import (
 //
 // It runs with every value of the parameters that are averaged or separate, such as seeds and datasets.
 type Baseline struct {
-	given map[string]any // by dotted name; includes the full budget of a method that promotes
-	// omitted are the other tuned parameters. The script does not receive them, and uses its own defaults.
-	omitted []string
+	values map[string]any // by dotted name; includes the full budget of a method that promotes
+	// omittedNames are the other tuned parameters. The script does not receive them, and uses its own defaults.
+	omittedNames []string
 }
 
 // Omits reports whether the baseline leaves a parameter to the script's default.
-func (b *Baseline) Omits(name string) bool { return slices.Contains(b.omitted, name) }
+func (b *Baseline) Omits(name string) bool { return slices.Contains(b.omittedNames, name) }
 
 // IsBaseline reports whether a trial with these parameters runs the baseline.
 func (s *Spec) IsBaseline(params sweeps.Params) bool {
@@ -29,7 +29,7 @@ func (s *Spec) IsBaseline(params sweeps.Params) bool {
 		return false
 	}
 	for _, p := range s.Space.params {
-		want, isGiven := s.Baseline.given[p.name()]
+		want, isGiven := s.Baseline.values[p.name()]
 		if !isGiven && !s.Baseline.Omits(p.name()) {
 			continue
 		}
@@ -43,25 +43,25 @@ func (s *Spec) IsBaseline(params sweeps.Params) bool {
 	return true
 }
 
-// whyBaseline explains the parameters of a baseline trial.
-const whyBaseline = "the baseline"
+// baselineReason explains the parameters of a baseline trial.
+const baselineReason = "the baseline"
 
-// baselines is 1 if the sweep has a baseline, and otherwise 0.
-func (s *Spec) baselines() int64 {
+// baselineCount is 1 if the sweep has a baseline, and otherwise 0.
+func (s *Spec) baselineCount() int64 {
 	if s.Baseline == nil {
 		return 0
 	}
 	return 1
 }
 
-// baseline decodes the baseline key: the word defaults, or values of parameters.
-func (d *decoder) baseline(s *Spec, n *yaml.Node) {
-	var point []given
+// decodeBaseline decodes the baseline key: the word defaults, or values of parameters.
+func (d *decoder) decodeBaseline(s *Spec, n *yaml.Node) {
+	var point []paramValue
 	switch {
 	case n.Kind == yaml.MappingNode:
-		point, _ = d.partial(s, n, "", "baseline")
+		point, _ = d.decodePartialPoint(s, n, "", "baseline")
 	case n.Kind != yaml.ScalarNode || n.Value != "defaults":
-		d.errorf(n, "baseline must be defaults, or a mapping such as {lr: 0.001}, not %s", describe(n))
+		d.errorf(n, "baseline must be defaults, or a mapping such as {lr: 0.001}, not %s", describeNode(n))
 	}
 	if s.Continue != "" {
 		d.errorf(n, "baseline cannot be combined with continue, which runs the trials in its own order; hint: remove one of them")
@@ -72,23 +72,23 @@ func (d *decoder) baseline(s *Spec, n *yaml.Node) {
 	if len(d.errs) > 0 {
 		return
 	}
-	b := &Baseline{given: map[string]any{}}
+	b := &Baseline{values: map[string]any{}}
 	if s.Budget != nil {
-		b.given[s.Budget.Parameter] = s.Budget.Rungs[len(s.Budget.Rungs)-1]
+		b.values[s.Budget.Parameter] = s.Budget.Rungs[len(s.Budget.Rungs)-1]
 	}
 	for _, g := range point {
 		p := s.Space.params[g.param]
 		if s.variesInBaseline(p) {
 			d.errorf(g.node, "the baseline runs with every value of %s, because its role is %s; hint: remove it from baseline", p.name(), s.Space.roleOf(p).Role)
 		}
-		b.given[p.name()], _ = d.value(g.node)
+		b.values[p.name()], _ = d.decodeValue(g.node)
 	}
 	for _, p := range s.Space.params {
-		_, isGiven := b.given[p.name()]
-		if isGiven || p.couples != nil || p.dist == Constant || p.isComputed() || s.variesInBaseline(p) {
+		_, isGiven := b.values[p.name()]
+		if isGiven || p.zipMembers != nil || p.dist == Constant || p.isComputed() || s.variesInBaseline(p) {
 			continue
 		}
-		b.omitted = append(b.omitted, p.name())
+		b.omittedNames = append(b.omittedNames, p.name())
 	}
 	s.Baseline = b
 	q, err := s.baselinePlan()
@@ -101,7 +101,7 @@ func (d *decoder) baseline(s *Spec, n *yaml.Node) {
 	}
 	for _, p := range q.spec.Space.params {
 		if p.omitted && p.when == nil && slices.ContainsFunc(s.Command, regexp.MustCompile(`\$\{?`+regexp.QuoteMeta(p.name())+`([^\w.:?]|$)`).MatchString) {
-			d.refusef(n, "baseline has no value for %s, which the command needs; hint: add it, as in baseline: {%[1]s: VALUE}", p.name())
+			d.submitErrorf(n, "baseline has no value for %s, which the command needs; hint: add it, as in baseline: {%[1]s: VALUE}", p.name())
 		}
 	}
 }
@@ -116,28 +116,28 @@ func (s *Spec) variesInBaseline(p *param) bool {
 // figures can then show these values, and a search can learn from them. defaults returns them by parameter, as YAML. It is
 // called only if one is needed.
 func WithDefaults(source []byte, file string, defaults func(*Spec) map[string]string) []byte {
-	written := topLevel(source)["baseline"]
+	written := topLevelValues(source)["baseline"]
 	if written == nil {
 		return source
 	}
 	s, err := Parse(source, file)
-	if err != nil || s.Baseline == nil || len(s.Baseline.omitted) == 0 {
+	if err != nil || s.Baseline == nil || len(s.Baseline.omittedNames) == 0 {
 		return source
 	}
-	values := inFlow(nil)
+	values := flowStyleCopy(nil)
 	if written.Kind == yaml.MappingNode {
-		values = inFlow(written)
+		values = flowStyleCopy(written)
 	}
 	known, before := defaults(s), len(values.Content)
-	for _, name := range s.Baseline.omitted {
+	for _, name := range s.Baseline.omittedNames {
 		if value := known[strings.ReplaceAll(name, "-", "_")]; value != "" {
-			setEntry(values, name, inFlow(nodeOf(value)))
+			setEntry(values, name, flowStyleCopy(parseNode(value)))
 		}
 	}
 	if len(values.Content) == before {
 		return source
 	}
-	return withKey(source, "baseline", onLine(values))
+	return withKey(source, "baseline", marshalNode(values))
 }
 
 // baselinePlan returns the plan of a grid that has only the baseline.
@@ -152,15 +152,15 @@ func (s *Spec) baselinePlan() (*Plan, error) {
 	space.constraints = nil
 	space.conditional = nil
 	needsOmitted := func(x *expression) bool {
-		return x != nil && slices.ContainsFunc(s.Space.inputs(x), func(i int) bool { return s.Baseline.Omits(s.Space.params[i].name()) })
+		return x != nil && slices.ContainsFunc(s.Space.transitiveInputs(x), func(i int) bool { return s.Baseline.Omits(s.Space.params[i].name()) })
 	}
 	for i, original := range s.Space.params {
 		p := *original
-		v, isGiven := s.Baseline.given[p.name()]
+		v, isGiven := s.Baseline.values[p.name()]
 		dependsOnOmitted := needsOmitted(p.expr) || (p.dist == Constant && needsOmitted(p.when))
 		omitted := !isGiven && (s.Baseline.Omits(p.name()) || dependsOnOmitted)
-		if isGiven || omitted || (p.couples != nil && !s.variesInBaseline(original)) {
-			p = param{path: p.path, at: p.at, dist: Constant, values: []any{v}, kind: p.kind, couples: p.couples, when: p.when, omitted: omitted}
+		if isGiven || omitted || (p.zipMembers != nil && !s.variesInBaseline(original)) {
+			p = param{path: p.path, at: p.at, dist: Constant, values: []any{v}, kind: p.kind, zipMembers: p.zipMembers, when: p.when, omitted: omitted}
 		}
 		if p.when != nil && !p.omitted && needsOmitted(p.when) {
 			p.when = nil // whether it exists is up to the script
@@ -170,7 +170,7 @@ func (s *Spec) baselinePlan() (*Plan, error) {
 			space.conditional = append(space.conditional, i)
 		}
 	}
-	q, err := only.plan()
+	q, err := only.uncheckedPlan()
 	if err == nil {
 		q.baseline = true
 	}

@@ -40,8 +40,8 @@ type Budget struct {
 // Promotes reports whether the method gives good points larger budgets.
 func (m Method) Promotes() bool { return m == ASHA || m == Hyperband || m == PBT }
 
-// promoting returns the names of the methods that promote.
-func promoting() (names []string) {
+// promotingMethodNames returns the names of the methods that promote.
+func promotingMethodNames() (names []string) {
 	for _, m := range Methods() {
 		if m.Promotes() {
 			names = append(names, string(m))
@@ -89,8 +89,8 @@ func (b *Budget) brackets() search.Brackets {
 	return search.Brackets{Rungs: len(b.Rungs), Eta: b.Eta, Passes: b.Passes}
 }
 
-// size is how many trials the method has in all; math.MaxInt64 if there is no end.
-func (b *Budget) size(m Method) int64 {
+// trialCount is how many trials the method has in all; math.MaxInt64 if there is no end.
+func (b *Budget) trialCount(m Method) int64 {
 	switch m {
 	case Hyperband:
 		return int64(b.brackets().Size())
@@ -101,8 +101,8 @@ func (b *Budget) size(m Method) int64 {
 	}
 }
 
-// known is how many trials begin at a new point before any trial is promoted.
-func (b *Budget) known(m Method) int64 {
+// initialTrialCount is how many trials begin at a new point before any trial is promoted.
+func (b *Budget) initialTrialCount(m Method) int64 {
 	switch m {
 	case Hyperband:
 		return b.brackets().First()
@@ -113,8 +113,8 @@ func (b *Budget) known(m Method) int64 {
 	}
 }
 
-// entry returns the rung on which the new point with this number begins; false if there are fewer points.
-func (b *Budget) entry(m Method, number int64) (rung int, is bool) {
+// startingRung returns the rung on which the new point with this number begins; false if there are fewer points.
+func (b *Budget) startingRung(m Method, number int64) (rung int, ok bool) {
 	switch m {
 	case Hyperband:
 		return b.brackets().Entry(number)
@@ -125,8 +125,8 @@ func (b *Budget) entry(m Method, number int64) (rung int, is bool) {
 	}
 }
 
-// rung is the rung of a trial; false if it has none.
-func (b *Budget) rung(params sweeps.Params) (int, bool) {
+// rungOf is the rung of a trial; false if it has none.
+func (b *Budget) rungOf(params sweeps.Params) (int, bool) {
 	v, _ := params.Get(b.Parameter)
 	i := slices.IndexFunc(b.Rungs, func(r any) bool { return asNumber(r) == asNumber(v) })
 	return i, i >= 0
@@ -146,45 +146,45 @@ var budgetKeys = map[Method][]string{
 	PBT:       {"parameter", "population"},
 }
 
-// budget decodes the budget key: the name of a parameter, or a mapping.
-func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
+// decodeBudget decodes the budget key: the name of a parameter, or a mapping.
+func (d *decoder) decodeBudget(s *Spec, n *yaml.Node) *Budget {
 	b := &Budget{Eta: 3, Sampler: Random, Resume: true, Population: 8, Passes: 1}
 	if s.Method == ASHA {
 		b.Sampler = Bayes
 	}
 	keys := budgetKeys[s.Method]
 	if keys == nil {
-		d.warnf(n, "budget has no effect with method %s; it applies only to %s", s.Method, strings.Join(promoting(), ", "))
+		d.warnf(n, "budget has no effect with method %s; it applies only to %s", s.Method, strings.Join(promotingMethodNames(), ", "))
 		return nil
 	}
 	at := n // the parameter's name
 	if n.Kind == yaml.MappingNode {
-		entries, _ := d.entries(n, "budget")
+		entries, _ := d.decodeMapping(n, "budget")
 		at = nil
 		for _, e := range entries {
 			switch {
 			case !slices.Contains(keys, e.key):
-				d.unknownKey(e, "budget of method "+string(s.Method), keys)
+				d.reportUnknownKey(e, "budget of method "+string(s.Method), keys)
 			case e.key == "parameter":
 				at = e.value
 			case e.key == "eta":
-				eta, ok := d.number(e.value, "budget.eta")
+				eta, ok := d.decodeNumber(e.value, "budget.eta")
 				b.Eta = eta.f
 				if ok && b.Eta <= 1 {
 					d.errorf(e.value, "budget.eta must be greater than 1, not %s, because one in eta trials is promoted", eta.text)
 					return nil
 				}
 			case e.key == "sampler":
-				b.Sampler = d.sampler(e.value)
+				b.Sampler = d.decodeSampler(e.value)
 			case e.key == "resume":
-				b.Resume, b.ResumeStated = d.boolean(e.value, "budget.resume"), true
+				b.Resume, b.ResumeStated = d.decodeBool(e.value, "budget.resume"), true
 			case e.key == "guard":
-				b.Guard = d.boolean(e.value, "budget.guard")
+				b.Guard = d.decodeBool(e.value, "budget.guard")
 			case e.key == "passes":
-				passes, _ := d.whole(e.value, "budget.passes", 1, maxPasses)
+				passes, _ := d.decodeInt(e.value, "budget.passes", 1, maxPasses)
 				b.Passes = int(passes)
 			case e.key == "population":
-				members, _ := d.whole(e.value, "budget.population", 2, maxPopulation)
+				members, _ := d.decodeInt(e.value, "budget.population", 2, maxPopulation)
 				b.Population = int(members)
 			}
 		}
@@ -193,7 +193,7 @@ func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
 			return nil
 		}
 	}
-	name, ok := d.word(at, "budget")
+	name, ok := d.decodeNonEmptyString(at, "budget")
 	if !ok {
 		return nil
 	}
@@ -204,7 +204,7 @@ func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
 		return nil
 	}
 	p := s.Space.params[b.param]
-	if !d.rungs(s, b, p, at) {
+	if !d.deriveRungs(s, b, p, at) {
 		return nil
 	}
 	// The rest of the language sees a constant. A trial on a higher rung gets another value of the parameter.
@@ -218,30 +218,30 @@ func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
 	return b
 }
 
-func (d *decoder) sampler(n *yaml.Node) Method {
+func (d *decoder) decodeSampler(n *yaml.Node) Method {
 	samplers := []string{string(Random), string(Bayes), string(TPE)}
-	name, ok := d.text(n, "budget.sampler")
+	name, ok := d.decodeString(n, "budget.sampler")
 	if ok && !slices.Contains(samplers, name) {
 		d.errorf(n, "budget.sampler must be one of %s, not %q", strings.Join(samplers, ", "), shorten(name))
 	}
 	return Method(name)
 }
 
-// rungs derives the rungs from the parameter's values or bounds.
-func (d *decoder) rungs(s *Spec, b *Budget, p *param, at *yaml.Node) bool {
+// deriveRungs derives the rungs from the parameter's values or bounds.
+func (d *decoder) deriveRungs(s *Spec, b *Budget, p *param, at *yaml.Node) bool {
 	low, high := p.lo, p.hi
 	switch {
-	case p.when != nil, p.row != nil:
+	case p.when != nil, p.zipRow != nil:
 		d.errorf(at, "budget: %s must exist in every trial and vary independently; hint: remove its when, and remove it from zip", b.Parameter)
 		return false
 	case p.dist == Categorical:
-		if !ascending(p.distinct) || asNumber(p.distinct[0]) <= 0 {
+		if !isAscending(p.distinct) || asNumber(p.distinct[0]) <= 0 {
 			d.errorf(at, "budget: the values of %s must be positive numbers in ascending order, because each promotion takes the next one", b.Parameter)
 			return false
 		}
 		b.Rungs = p.distinct
 	case p.dist == IntUniform:
-		low, high = float64(p.ilo), float64(p.ihi)
+		low, high = float64(p.intLo), float64(p.intHi)
 	case p.dist != Uniform && p.dist != LogUniform:
 		d.errorf(at, "budget: %s must have a minimum and a maximum; hint: write %s: {min: 1, max: 27}", b.Parameter, b.Parameter)
 		return false
@@ -251,7 +251,7 @@ func (d *decoder) rungs(s *Spec, b *Budget, p *param, at *yaml.Node) bool {
 		return false
 	}
 	if b.Rungs == nil {
-		for _, v := range steps(s.Method, low, high, b.Eta) {
+		for _, v := range rungValues(s.Method, low, high, b.Eta) {
 			if p.dist != IntUniform {
 				b.Rungs = append(b.Rungs, v)
 			} else if v := int64(math.Round(v)); len(b.Rungs) == 0 || v > b.Rungs[len(b.Rungs)-1].(int64) {
@@ -274,9 +274,9 @@ const (
 	maxPasses     = 1000
 )
 
-// steps returns values from the smallest to the largest. Each is about eta times the one before. For a population
+// rungValues returns values from the smallest to the largest. Each is about eta times the one before. For a population
 // they are the same distance apart.
-func steps(m Method, low, high, eta float64) []float64 {
+func rungValues(m Method, low, high, eta float64) []float64 {
 	var list []float64
 	if m == PBT {
 		for v := low; v < high*(1-1e-9) && len(list) <= maxRungs; v += low {
@@ -291,8 +291,8 @@ func steps(m Method, low, high, eta float64) []float64 {
 	return append(list, high)
 }
 
-// noBudget is the message for a file whose method promotes, but which has no budget.
-func noBudget(s *Spec) string {
+// missingBudgetMessage is the message for a file whose method promotes, but which has no budget.
+func missingBudgetMessage(s *Spec) string {
 	name, also := "epochs", ", and epochs: {min: 1, max: 27} to the parameters"
 	for _, known := range []string{"epochs", "max_epochs", "num_epochs", "num_train_epochs", "steps", "max_steps", "iterations"} {
 		if slices.Contains(s.Space.names(), known) {
@@ -304,27 +304,27 @@ func noBudget(s *Spec) string {
 		"hint: add budget: %s%s; hint: if the script has no such parameter, use method: random with early_terminate: {type: asha}", s.Method, name, also)
 }
 
-// readsBudget reports an error for a condition that depends on the budget. A condition that is true of a trial has to
+// rejectConditionsOnBudget reports an error for a condition that depends on the budget. A condition that is true of a trial has to
 // stay true when the trial is promoted.
-func (d *decoder) readsBudget(s *Spec) {
+func (d *decoder) rejectConditionsOnBudget(s *Spec) {
 	conditions := slices.Clone(s.Space.constraints)
 	for _, i := range s.Space.conditional {
 		conditions = append(conditions, s.Space.params[i].when)
 	}
 	for _, x := range conditions {
-		if s.Space.reads(x, s.Budget.param) {
-			d.errorAt(x.at, "%s depends on %s, which grows when a trial is promoted; hint: remove %s from the expression", x.owner, s.Budget.Parameter, s.Budget.Parameter)
+		if s.Space.dependsOn(x, s.Budget.param) {
+			d.errorAt(x.at, "%s depends on %s, which grows when a trial is promoted; hint: remove %s from the expression", x.subject, s.Budget.Parameter, s.Budget.Parameter)
 		}
 	}
 }
 
-// reads reports whether an expression depends on a parameter, also through derived ones.
-func (s *Space) reads(x *expression, param int) bool {
-	return slices.ContainsFunc(x.refers, func(i int) bool {
+// dependsOn reports whether an expression depends on a parameter, also through derived ones.
+func (s *Space) dependsOn(x *expression, param int) bool {
+	return slices.ContainsFunc(x.inputParams, func(i int) bool {
 		if i == param {
 			return true
 		}
 		p := s.params[i]
-		return p.dist == Derived && p.expr != nil && s.reads(p.expr, param)
+		return p.dist == Derived && p.expr != nil && s.dependsOn(p.expr, param)
 	})
 }

@@ -235,7 +235,7 @@ func TestEarlierTrialsOfAnyBudget(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for epochs, want := range map[any]string{int64(27): "model", int64(3): whyEstimate, int64(50): whyEstimate, nil: whyEstimate} {
+	for epochs, want := range map[any]string{int64(27): "model", int64(3): estimateReason, int64(50): estimateReason, nil: estimateReason} {
 		var earlier []*sweeps.Trial
 		for i := range 12 {
 			params := sweeps.Params{"lr": 0.1 + 0.05*float64(i)}

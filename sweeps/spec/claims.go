@@ -60,28 +60,28 @@ var (
 	claimKeys  = []string{"claim", string(Best), string(LargerIsBetter), string(SmallerIsBetter), string(NoEffect), string(Near), "than", "within", "noise", "at"}
 )
 
-// claims decodes the claims key. Its mistakes keep a new sweep from running, but an old sweep with them can still be
+// decodeClaims decodes the claims key. Its mistakes keep a new sweep from running, but an old sweep with them can still be
 // read.
-func (d *decoder) claims(s *Spec, n *yaml.Node) []Claim {
+func (d *decoder) decodeClaims(s *Spec, n *yaml.Node) []Claim {
 	before := len(d.errs)
 	var list []Claim
 	if n.Kind != yaml.SequenceNode {
-		d.errorf(n, "claims must be a list, not %s; hint: start each claim with a dash", describe(n))
+		d.errorf(n, "claims must be a list, not %s; hint: start each claim with a dash", describeNode(n))
 	} else {
 		for _, item := range n.Content {
-			if c, ok := d.claim(s, resolve(item)); ok {
+			if c, ok := d.decodeClaim(s, resolveAlias(item)); ok {
 				list = append(list, c)
 			}
 		}
 	}
-	d.refused = append(d.refused, d.errs[before:]...)
+	d.submitErrors = append(d.submitErrors, d.errs[before:]...)
 	d.errs = d.errs[:before]
 	return list
 }
 
-func (d *decoder) claim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
+func (d *decoder) decodeClaim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 	before := len(d.errs)
-	entries, ok := d.entries(n, "a claim")
+	entries, ok := d.decodeMapping(n, "a claim")
 	if !ok {
 		return c, false
 	}
@@ -89,7 +89,7 @@ func (d *decoder) claim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 	for _, e := range entries {
 		switch {
 		case !slices.Contains(claimKeys, e.key):
-			d.unknownKey(e, "a claim", claimKeys)
+			d.reportUnknownKey(e, "a claim", claimKeys)
 		case slices.Contains(claimKinds, ClaimKind(e.key)) && kind.key != "":
 			d.errorf(e.at, "a claim cannot have both %s and %s; hint: split it into two claims", kind.key, e.key)
 		case slices.Contains(claimKinds, ClaimKind(e.key)):
@@ -97,7 +97,7 @@ func (d *decoder) claim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 		}
 	}
 	if text := valueOf(entries, "claim"); text != nil {
-		c.Text, _ = d.word(text, "the claim")
+		c.Text, _ = d.decodeNonEmptyString(text, "the claim")
 	} else {
 		d.errorf(n, "the claim has no text; hint: add claim: followed by what you expect, in words")
 	}
@@ -114,11 +114,11 @@ func (d *decoder) claim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 		}
 	}
 	if at := valueOf(entries, "at"); at != nil {
-		c.At, _ = d.point(s, at, "at")
+		c.At, _ = d.decodeParamValues(s, at, "at")
 	}
 	for key, number := range map[string]*float64{"within": &c.Within, "noise": &c.Noise} {
 		if n := valueOf(entries, key); n != nil {
-			x, ok := d.number(n, key)
+			x, ok := d.decodeNumber(n, key)
 			*number = x.f
 			if ok && !(x.f > 0) {
 				d.errorf(n, "%s must be greater than 0", key)
@@ -131,11 +131,11 @@ func (d *decoder) claim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 	if than := valueOf(entries, "than"); than != nil && c.Kind != Best {
 		d.errorf(than, "than requires best, because it lists the values that the best value is compared with")
 	} else if than != nil {
-		c.Than = d.thanOf(than)
+		c.Than = d.decodeThan(than)
 	}
 	switch c.Kind {
 	case Best:
-		point, ok := d.point(s, kind.value, "best")
+		point, ok := d.decodeParamValues(s, kind.value, "best")
 		if ok && len(point) != 1 {
 			d.errorf(kind.value, "best must have one parameter and its value, as in best: {patch_size: 4}")
 		}
@@ -143,22 +143,22 @@ func (d *decoder) claim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 			c.Parameter, c.Value = name, v
 		}
 	case Near:
-		expected, _ := d.entries(kind.value, "near")
+		expected, _ := d.decodeMapping(kind.value, "near")
 		for _, e := range expected {
-			x, _ := d.number(e.value, "the value of "+e.key)
+			x, _ := d.decodeNumber(e.value, "the value of "+e.key)
 			c.Metrics = append(c.Metrics, Expected{e.key, x.f})
 		}
 	default:
-		if c.Parameter, ok = d.word(kind.value, "the parameter"); ok {
-			d.hasParameter(s, kind.value, c.Parameter)
+		if c.Parameter, ok = d.decodeNonEmptyString(kind.value, "the parameter"); ok {
+			d.requireParameter(s, kind.value, c.Parameter)
 		}
 	}
 	return c, len(d.errs) == before
 }
 
-// point decodes the values of some parameters.
-func (d *decoder) point(s *Spec, n *yaml.Node, key string) (sweeps.Params, bool) {
-	list, ok := d.partial(s, n, "", key)
+// decodeParamValues decodes the values of some parameters.
+func (d *decoder) decodeParamValues(s *Spec, n *yaml.Node, key string) (sweeps.Params, bool) {
+	list, ok := d.decodePartialPoint(s, n, "", key)
 	point := sweeps.Params{}
 	for _, g := range list {
 		point[s.Space.params[g.param].name()] = g.value
@@ -166,8 +166,8 @@ func (d *decoder) point(s *Spec, n *yaml.Node, key string) (sweeps.Params, bool)
 	return point, ok
 }
 
-func (d *decoder) thanOf(n *yaml.Node) (values []any) {
-	v, ok := d.value(n)
+func (d *decoder) decodeThan(n *yaml.Node) (values []any) {
+	v, ok := d.decodeValue(n)
 	if list, is := v.([]any); is {
 		return list
 	}
@@ -177,8 +177,8 @@ func (d *decoder) thanOf(n *yaml.Node) (values []any) {
 	return values
 }
 
-// hasParameter reports an error for a name that is no parameter of the sweep.
-func (d *decoder) hasParameter(s *Spec, n *yaml.Node, name string) {
+// requireParameter reports an error for a name that is no parameter of the sweep.
+func (d *decoder) requireParameter(s *Spec, n *yaml.Node, name string) {
 	if !slices.Contains(s.Space.names(), name) {
 		d.errorf(n, "there is no parameter %q%s", shorten(name), suggest.DidYouMean(name, s.Space.names()))
 	}

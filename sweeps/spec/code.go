@@ -1,9 +1,9 @@
 package spec
 
-// code decodes the keys that say which version of the program runs, and what it needs.
-func (d *decoder) code(s *Spec, given keyLookup) {
+// decodeCodeAndSetup decodes the keys that say which version of the program runs, and what it needs.
+func (d *decoder) decodeCodeAndSetup(s *Spec, given keyLookup) {
 	if n, ok := given("code"); ok {
-		word, _ := d.word(n, "code")
+		word, _ := d.decodeNonEmptyString(n, "code")
 		s.Snapshot = word == "snapshot"
 		if !s.Snapshot && word != "" {
 			d.errorf(n, "unknown value %q for code; hint: remove the key, or, to run all trials with the code as submitted, write code: snapshot", shorten(word))
@@ -11,13 +11,13 @@ func (d *decoder) code(s *Spec, given keyLookup) {
 	}
 	if n, ok := given("setup"); ok {
 		for _, item := range itemsOf(n) {
-			if line, ok := d.text(item, "setup"); ok && line != "" {
+			if line, ok := d.decodeString(item, "setup"); ok && line != "" {
 				s.Setup = append(s.Setup, line)
 			}
 		}
 	}
 	if n, ok := given("warm"); ok {
-		s.Warm = d.boolean(n, "warm")
+		s.Warm = d.decodeBool(n, "warm")
 	}
 	for _, key := range []string{"code", "setup", "warm"} {
 		if n, ok := given(key); ok && s.Trainer != "" {

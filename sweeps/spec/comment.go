@@ -7,12 +7,12 @@ import "strings"
 func Comment(source []byte) (paragraphs []string) {
 	open := false // the last paragraph continues
 	for _, line := range Lines(source) {
-		text, is := strings.CutPrefix(strings.TrimSpace(line), "#")
+		text, ok := strings.CutPrefix(strings.TrimSpace(line), "#")
 		isLeadingBlank := len(paragraphs) == 0 && strings.TrimSpace(line) == ""
 		switch {
-		case !is && (strings.HasPrefix(line, "---") || isLeadingBlank):
+		case !ok && (strings.HasPrefix(line, "---") || isLeadingBlank):
 			continue
-		case !is:
+		case !ok:
 			return paragraphs
 		case strings.HasPrefix(text, "!") || strings.HasPrefix(strings.TrimSpace(text), "yaml-language-server:"):
 			continue

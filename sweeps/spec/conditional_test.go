@@ -28,7 +28,7 @@ method: `
 			if _, err := p.Propose(8, rows, nil); !errors.Is(err, ErrSearched) {
 				t.Errorf("%s after all 8 points: %v", method, err)
 			}
-			if axes, space := p.spec.Space.axes(); len(p.history(axes, space, rows, -1).Finished) != 8 {
+			if axes, space := p.spec.Space.searchAxes(); len(p.searchHistory(axes, space, rows, -1).Finished) != 8 {
 				t.Errorf("%s does not learn from every trial", method)
 			}
 		} else {
@@ -70,7 +70,7 @@ program: a
 method: bayes
 metric: {name: acc}
 parameters: {optimizer: {values: [sgd, adam]}, momentum: {min: 0.0, max: 1.0, when: optimizer == "sgd"}}`)
-	axes, space := p.spec.Space.axes()
+	axes, space := p.spec.Space.searchAxes()
 	for _, c := range []struct {
 		trial  sweeps.Params
 		inside bool
@@ -80,7 +80,7 @@ parameters: {optimizer: {values: [sgd, adam]}, momentum: {min: 0.0, max: 1.0, wh
 		{sweeps.Params{"optimizer": "sgd"}, false},
 		{sweeps.Params{"optimizer": "adam", "momentum": 0.5}, false},
 	} {
-		if _, inside := p.locate(axes, space, c.trial); inside != c.inside {
+		if _, inside := p.pointOf(axes, space, c.trial); inside != c.inside {
 			t.Errorf("%s is inside: %t", c.trial.JSON(), inside)
 		}
 	}

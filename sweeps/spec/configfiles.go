@@ -12,12 +12,12 @@ import (
 
 // namesConfigFiles reports whether a value of the key settings is meant for swath.
 func namesConfigFiles(n *yaml.Node) bool {
-	items := itemsOf(resolve(n))
+	items := itemsOf(resolveAlias(n))
 	return isNull(n) || len(items) == 0 || slices.ContainsFunc(items, func(item *yaml.Node) bool { return command.SettingsFormat(item.Value) })
 }
 
-// settingsFiles decodes the config files that have each trial's parameters.
-func (d *decoder) settingsFiles(s *Spec, given keyLookup) {
+// decodeSettings decodes the config files that have each trial's parameters.
+func (d *decoder) decodeSettings(s *Spec, given keyLookup) {
 	list, ok := given("settings")
 	if !ok {
 		return
@@ -27,7 +27,7 @@ func (d *decoder) settingsFiles(s *Spec, given keyLookup) {
 		return
 	}
 	for _, item := range itemsOf(list) {
-		text, ok := d.word(item, "a path of settings")
+		text, ok := d.decodeNonEmptyString(item, "a path of settings")
 		switch file := path.Clean(strings.ReplaceAll(text, `\`, "/")); {
 		case !ok, slices.Contains(s.Settings, file):
 		case absolutePath().MatchString(file):

@@ -39,7 +39,7 @@ func (s *Spec) Configurations(tuned ...string) Configurations {
 	for _, p := range s.Space.params {
 		name := p.name()
 		switch {
-		case name == seedParameter, p.couples != nil:
+		case name == seedParameter, p.zipMembers != nil:
 		case p.isOutputPath():
 			c.outputs = append(c.outputs, name)
 		case isAveraged(s.Space.roleOf(p)):
@@ -67,12 +67,12 @@ func (c Configurations) Key(params sweeps.Params) string {
 
 // IsOutputPath reports whether a parameter only says where a trial writes. The value decides if the file does not have the parameter.
 func (c Configurations) IsOutputPath(name string, value any) bool {
-	return slices.Contains(c.outputs, name) || (command.IsTrialPath(value) && c.space.lacks(name))
+	return slices.Contains(c.outputs, name) || (command.IsTrialPath(value) && c.space.lacksParameter(name))
 }
 
 // isOutputPath reports whether the parameter's only value is a path of the trial's own. Several values are a choice that the user tunes.
 func (p *param) isOutputPath() bool {
-	return len(p.values) == 1 && len(p.included) == 0 && command.IsTrialPath(p.values[0])
+	return len(p.values) == 1 && len(p.includeValues) == 0 && command.IsTrialPath(p.values[0])
 }
 
 // withoutOutputPaths removes the file's constant output paths from an earlier trial's parameters, so that a new trial gets the current ones.

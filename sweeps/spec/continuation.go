@@ -9,41 +9,41 @@ import (
 	"swath/sweeps"
 )
 
-// checkpoints decodes which checkpoints are kept. discard is true for an explicit keep_best: 0.
-func (d *decoder) checkpoints(n *yaml.Node, objective bool) (k sweeps.Retention, discard bool) {
-	entries, ok := d.entries(n, "checkpoints")
+// decodeCheckpoints decodes which checkpoints are kept. discard is true for an explicit keep_best: 0.
+func (d *decoder) decodeCheckpoints(n *yaml.Node, hasObjective bool) (k sweeps.Retention, discard bool) {
+	entries, ok := d.decodeMapping(n, "checkpoints")
 	if !ok {
 		return k, false
 	}
-	const most = 100
+	const maxKept = 100
 	for _, e := range entries {
 		switch e.key {
 		case "keep_last":
-			last, _ := d.whole(e.value, "checkpoints.keep_last", 0, most)
+			last, _ := d.decodeInt(e.value, "checkpoints.keep_last", 0, maxKept)
 			k.Last = int(last)
 		case "keep_best":
-			best, _ := d.whole(e.value, "checkpoints.keep_best", 0, most)
+			best, _ := d.decodeInt(e.value, "checkpoints.keep_best", 0, maxKept)
 			k.Best, discard = int(best), best == 0
-			if best > 0 && !objective {
+			if best > 0 && !hasObjective {
 				d.errorf(e.at, "checkpoints.keep_best needs a metric to find the best trials; hint: add metric: {name: loss, goal: minimize}")
 			}
 		default:
-			d.unknownKey(e, "checkpoints", []string{"keep_last", "keep_best"})
+			d.reportUnknownKey(e, "checkpoints", []string{"keep_last", "keep_best"})
 		}
 	}
 	return k, discard
 }
 
-// noReuse says why a sweep cannot have both. A trial that continues another one needs its checkpoint, and a trial
+// noReuseWithContinue says why a sweep cannot have both. A trial that continues another one needs its checkpoint, and a trial
 // that took over a result has no checkpoint.
-const noReuse = "reuse and continue cannot be combined, because a continued trial needs a checkpoint, and reused results have none"
+const noReuseWithContinue = "reuse and continue cannot be combined, because a continued trial needs a checkpoint, and reused results have none"
 
 const noReuseInSearch = "reuse cannot be combined with adaptive search, which chooses each trial from the results so far"
 
 // CheckReuse returns a [*FileError] if trials of the sweep may not take over results.
 func (s *Spec) CheckReuse() error {
 	if s.Continue != "" {
-		return s.ErrorAt("continue", "%s", noReuse)
+		return s.ErrorAt("continue", "%s", noReuseWithContinue)
 	}
 	if s.Method.Searches() || s.DefineByRun {
 		return s.ErrorAt("method", "%s", noReuseInSearch)
@@ -51,9 +51,9 @@ func (s *Spec) CheckReuse() error {
 	return nil
 }
 
-// continued decodes and checks the name of the parameter along which trials continue each other.
-func (d *decoder) continued(s *Spec, n *yaml.Node) string {
-	name, ok := d.word(n, "continue")
+// decodeContinue decodes and checks the name of the parameter along which trials continue each other.
+func (d *decoder) decodeContinue(s *Spec, n *yaml.Node) string {
+	name, ok := d.decodeNonEmptyString(n, "continue")
 	if !ok {
 		return ""
 	}
@@ -72,7 +72,7 @@ func (d *decoder) continued(s *Spec, n *yaml.Node) string {
 		return name
 	}
 	p := s.Space.params[at]
-	if p.row != nil {
+	if p.zipRow != nil {
 		d.errorf(n, "continue: zip couples %s with other parameters, so trials differ in more than %s; hint: remove it from zip", name, name)
 		return name
 	}
@@ -80,11 +80,11 @@ func (d *decoder) continued(s *Spec, n *yaml.Node) string {
 		d.errorf(n, "continue: %s has no list of values; hint: write %s: {values: [10, 20, 40]}", name, name)
 		return name
 	}
-	if p.dist == Categorical && !ascending(p.distinct) {
+	if p.dist == Categorical && !isAscending(p.distinct) {
 		d.errorf(n, "continue: the values of %s must be numbers in ascending order, because each trial continues the previous one", name)
 	}
-	for _, q := range s.Space.derived {
-		for _, i := range q.expr.refers {
+	for _, q := range s.Space.derivedParams {
+		for _, i := range q.expr.inputParams {
 			if i == at {
 				d.errorf(n, "continue: %s depends on %s, so trials differ in more than %s; hint: make it an independent parameter", q.name(), name, name)
 			}
@@ -93,8 +93,8 @@ func (d *decoder) continued(s *Spec, n *yaml.Node) string {
 	return name
 }
 
-// ascending reports whether the values are numbers, each larger than the one before.
-func ascending(values []any) bool {
+// isAscending reports whether the values are numbers, each larger than the one before.
+func isAscending(values []any) bool {
 	before := 0.0
 	for i, v := range values {
 		var x float64
@@ -117,16 +117,16 @@ func ascending(values []any) bool {
 // ChainPrev returns the index of the trial that trial i continues; false if there is none. The two trials differ only
 // in the parameter that the file's continue names. The earlier one has the next lower value that no constraint
 // excludes. ChainPrev costs no more than computing the trials between them.
-func (p *Plan) ChainPrev(i int64) (int64, bool) { return p.neighbour(i, -1) }
+func (p *Plan) ChainPrev(i int64) (int64, bool) { return p.chainNeighbor(i, -1) }
 
 // ChainNext returns the index of the trial that continues trial i. It is the inverse of ChainPrev.
-func (p *Plan) ChainNext(i int64) (int64, bool) { return p.neighbour(i, 1) }
+func (p *Plan) ChainNext(i int64) (int64, bool) { return p.chainNeighbor(i, 1) }
 
-func (p *Plan) neighbour(i, by int64) (int64, bool) {
+func (p *Plan) chainNeighbor(i, by int64) (int64, bool) {
 	if i >= p.size && i < p.end {
-		q := p.more[p.block(i)]
-		near, is := q.neighbour(i-q.shift, by)
-		return q.shift + near, is
+		q := p.subplans[p.subplanIndex(i)]
+		near, ok := q.chainNeighbor(i-q.shift, by)
+		return q.shift + near, ok
 	}
 	if p.chain == nil || i < 0 || i >= p.size {
 		return 0, false
@@ -141,8 +141,8 @@ func (p *Plan) neighbour(i, by int64) (int64, bool) {
 	return 0, false
 }
 
-// chained finds the dimension that the file's continue names.
-func (p *Plan) chained() {
+// findChainDimension finds the dimension that the file's continue names.
+func (p *Plan) findChainDimension() {
 	for i, d := range p.dims {
 		if name := p.spec.Continue; name != "" && p.spec.Space.params[d.param].name() == name {
 			p.chain = &p.dims[i]

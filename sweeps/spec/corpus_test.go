@@ -82,9 +82,9 @@ func TestCorpus(t *testing.T) {
 }
 
 // expected reads what W&B answered for the file; false if it was not asked.
-func (f asked) expected(t *testing.T, folder string, into any) bool {
+func (f asked) expected(t *testing.T, dir string, into any) bool {
 	t.Helper()
-	b, err := os.ReadFile(filepath.Join(f.corpus, folder, f.name+".json"))
+	b, err := os.ReadFile(filepath.Join(f.corpus, dir, f.name+".json"))
 	if errors.Is(err, os.ErrNotExist) {
 		return false
 	}
@@ -92,7 +92,7 @@ func (f asked) expected(t *testing.T, folder string, into any) bool {
 		t.Fatal(err)
 	}
 	if err := json.Unmarshal(b, into); err != nil {
-		t.Fatalf("%s/%s: %v", folder, f.name, err)
+		t.Fatalf("%s/%s: %v", dir, f.name, err)
 	}
 	return true
 }
@@ -172,7 +172,7 @@ func (f asked) bands(t *testing.T) int {
 // spec decodes the file as far as it can be.
 func (f asked) spec() *Spec {
 	d := &decoder{file: f.name + ".yaml"}
-	return d.spec(f.source, d.document(f.source))
+	return d.decodeSpec(f.source, d.parseDocument(f.source))
 }
 
 // commands compares command lines, in all of W&B's forms.

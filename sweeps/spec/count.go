@@ -18,7 +18,7 @@ type Count struct {
 	// Excluded is how many indices of a grid a constraint excludes; always 0 for the
 	// random method, which draws again.
 	Excluded int64
-	// Exact is false if Trials and Excluded are estimated from a sample, because the constraints connect too many
+	// Exact is false if Trials and ExcludedTrials are estimated from a sample, because the constraints connect too many
 	// combinations.
 	Exact bool
 	// Bounded is false for a random sweep without run_cap, which never ends.
@@ -40,16 +40,16 @@ const (
 // component is a set of dimensions that expressions connect, directly or through derived parameters. What the
 // expressions exclude in one component does not depend on another one.
 type component struct {
-	dims        []dimension
-	constraints []*expression // in the file's order
-	derived     []int         // in Space.params
-	size        int64         // the product of its dimensions
+	dims          []dimension
+	constraints   []*expression // in the file's order
+	derivedParams []int         // in Space.params
+	size          int64         // the product of its dimensions
 }
 
-// components groups the dimensions that the constraints connect. If derived is true, it also groups those that
+// connectedComponents groups the dimensions that the constraints connect. If derived is true, it also groups those that
 // derived parameters connect. A dimension that no expression reads is in no component. Expressions of constants are
 // in a component without dimensions.
-func (p *Plan) components(derived bool) []*component {
+func (p *Plan) connectedComponents(derived bool) []*component {
 	parent := make([]int, len(p.dims)) // a union-find forest over the dimensions
 	for i := range parent {
 		parent[i] = i
@@ -60,33 +60,33 @@ func (p *Plan) components(derived bool) []*component {
 		}
 		return i
 	}
-	tied := func(x *expression) []int {
+	connect := func(x *expression) []int {
 		dims := p.dimensionsOf(x)
 		for _, d := range dims {
 			parent[root(d)] = root(dims[0])
 		}
 		return dims
 	}
-	type user struct {
+	type reader struct {
 		dims       []int
 		constraint *expression
 		derived    int
 	}
-	var users []user
+	var readers []reader
 	for _, c := range p.spec.Space.constraints {
-		users = append(users, user{dims: tied(c), constraint: c})
+		readers = append(readers, reader{dims: connect(c), constraint: c})
 	}
 	if derived {
 		for i, q := range p.spec.Space.params {
 			if q.dist == Derived {
-				users = append(users, user{dims: tied(q.expr), derived: i})
+				readers = append(readers, reader{dims: connect(q.expr), derived: i})
 			}
 		}
 	}
 	var out []*component
 	const constant = -1
 	byRoot := map[int]*component{}
-	for _, u := range users {
+	for _, u := range readers {
 		r := constant
 		if len(u.dims) > 0 {
 			r = root(u.dims[0])
@@ -106,7 +106,7 @@ func (p *Plan) components(derived bool) []*component {
 		if u.constraint != nil {
 			c.constraints = append(c.constraints, u.constraint)
 		} else {
-			c.derived = append(c.derived, u.derived)
+			c.derivedParams = append(c.derivedParams, u.derived)
 		}
 	}
 	return out
@@ -118,7 +118,7 @@ func (p *Plan) dimensionsOf(x *expression) []int {
 	needed := make([]bool, len(p.spec.Space.params))
 	var need func(x *expression)
 	need = func(x *expression) {
-		for _, i := range x.refers {
+		for _, i := range x.inputParams {
 			if !needed[i] {
 				needed[i] = true
 				if q := p.spec.Space.params[i]; q.dist == Derived {
@@ -137,11 +137,11 @@ func (p *Plan) dimensionsOf(x *expression) []int {
 	return out
 }
 
-// each sets the evaluator to combinations of c, one after the other, until there were count of them or visit returns
+// forEachCombination sets the evaluator to combinations of c, one after the other, until there were count of them or visit returns
 // false. number returns the number of the n-th combination.
-func (p *Plan) each(c *component, e *evaluator, count int64, number func(n int64) int64, visit func() bool) {
+func (p *Plan) forEachCombination(c *component, e *evaluator, count int64, number func(n int64) int64, visit func() bool) {
 	for n := range count {
-		e.invalidate()
+		e.invalidateDerived()
 		rest := number(n)
 		for i := len(c.dims) - 1; i >= 0; i-- {
 			d := c.dims[i]
@@ -154,78 +154,78 @@ func (p *Plan) each(c *component, e *evaluator, count int64, number func(n int64
 	}
 }
 
-// inTurn numbers combinations in order.
-func inTurn(n int64) int64 { return n }
+// sequentialOrder numbers combinations in order.
+func sequentialOrder(n int64) int64 { return n }
 
 // checkGrid checks that the constraints leave a point, and looks for expressions that fail.
 func (p *Plan) checkGrid() error {
 	e := newEvaluator(p.spec.Space)
-	for _, c := range p.components(false) {
-		survivor := false
+	for _, c := range p.connectedComponents(false) {
+		anyAllowed := false
 		var failure error
 		if c.size > maxEnumerated {
-			w := p.walker(c.dims, c.constraints, maxEnumerated)
-			if w.next(0) && w.steps >= 0 {
+			w := p.newGridWalker(c.dims, c.constraints, maxEnumerated)
+			if w.findNext(0) && w.stepsLeft >= 0 {
 				for k, d := range c.dims {
-					e.set(d.param, p.spec.Space.params[d.param].gridValue(w.at[k]))
+					e.set(d.param, p.spec.Space.params[d.param].gridValue(w.foundDigits[k]))
 				}
-				e.invalidate()
-				if _, err := e.firstFalse(c.constraints); err != nil {
-					return p.inFile(err)
+				e.invalidateDerived()
+				if _, err := e.firstViolated(c.constraints); err != nil {
+					return p.withFilePosition(err)
 				}
 				continue
 			}
 		}
-		blame := map[*expression]int{}
-		looked := min(c.size, maxEnumerated)
-		p.each(c, e, looked, inTurn, func() bool {
-			by, err := e.firstFalse(c.constraints)
+		exclusions := map[*expression]int{}
+		checked := min(c.size, maxEnumerated)
+		p.forEachCombination(c, e, checked, sequentialOrder, func() bool {
+			by, err := e.firstViolated(c.constraints)
 			if err != nil {
 				failure = err
 				return false
 			}
-			survivor = by == nil
-			blame[by]++
-			return !survivor
+			anyAllowed = by == nil
+			exclusions[by]++
+			return !anyAllowed
 		})
 		if failure != nil {
-			return p.inFile(failure)
+			return p.withFilePosition(failure)
 		}
-		if !survivor {
-			return p.nothingLeft(c, blame, looked)
+		if !anyAllowed {
+			return p.allExcludedError(c, exclusions, checked)
 		}
 	}
-	for _, c := range p.components(true) {
+	for _, c := range p.connectedComponents(true) {
 		var failure error
-		p.each(c, e, min(c.size, maxChecked), inTurn, func() bool {
-			by, err := e.firstFalse(c.constraints)
-			for i := 0; i < len(c.derived) && err == nil && by == nil; i++ {
-				if !e.known[c.derived[i]] {
-					err = e.derive(c.derived[i])
+		p.forEachCombination(c, e, min(c.size, maxChecked), sequentialOrder, func() bool {
+			by, err := e.firstViolated(c.constraints)
+			for i := 0; i < len(c.derivedParams) && err == nil && by == nil; i++ {
+				if !e.isKnown[c.derivedParams[i]] {
+					err = e.derive(c.derivedParams[i])
 				}
 			}
 			failure = err
 			return err == nil
 		})
 		if failure != nil {
-			return p.inFile(failure)
+			return p.withFilePosition(failure)
 		}
 	}
 	return nil
 }
 
-// nothingLeft is the error for constraints that exclude every combination that was looked at.
-func (p *Plan) nothingLeft(c *component, blame map[*expression]int, looked int64) error {
-	by := mostBlamed(c.constraints, blame)
+// allExcludedError is the error for constraints that exclude every combination that was looked at.
+func (p *Plan) allExcludedError(c *component, exclusions map[*expression]int, checked int64) error {
+	by := mostRestrictiveConstraint(c.constraints, exclusions)
 	which := "every configuration, so no trial is left"
-	if looked < c.size {
-		which = fmt.Sprintf("each of the first %d combinations of %s, which is as many as swath tries", looked, p.dimensionNames(c))
+	if checked < c.size {
+		which = fmt.Sprintf("each of the first %d combinations of %s, which is as many as swath tries", checked, p.dimensionNames(c))
 	}
-	if int64(blame[by]) == looked {
-		return p.spec.errorAt(by.at, "%s excludes %s; hint: loosen it, or add values that satisfy it", by.owner, which)
+	if int64(exclusions[by]) == checked {
+		return p.spec.errorAt(by.at, "%s excludes %s; hint: loosen it, or add values that satisfy it", by.subject, which)
 	}
 	return p.spec.errorAt(by.at, "the constraints together exclude %s; hint: loosen one of them, or add values that satisfy them all (%s excludes the most)",
-		which, by.owner)
+		which, by.subject)
 }
 
 // dimensionNames lists the names of a component's dimensions.
@@ -233,10 +233,10 @@ func (p *Plan) dimensionNames(c *component) string {
 	var names []string
 	for _, d := range c.dims {
 		q := p.spec.Space.params[d.param]
-		if q.couples == nil {
+		if q.zipMembers == nil {
 			names = append(names, q.name())
 		}
-		for _, member := range q.couples {
+		for _, member := range q.zipMembers {
 			names = append(names, member.name())
 		}
 	}
@@ -245,7 +245,7 @@ func (p *Plan) dimensionNames(c *component) string {
 
 // checkDraws computes the first draws, to find expressions that fail.
 func (p *Plan) checkDraws() error {
-	if len(p.spec.Space.constraints)+len(p.spec.Space.derived)+len(p.spec.Space.conditional) == 0 {
+	if len(p.spec.Space.constraints)+len(p.spec.Space.derivedParams)+len(p.spec.Space.conditional) == 0 {
 		return nil
 	}
 	for n := range min(p.size, checkedDraws) {
@@ -254,21 +254,21 @@ func (p *Plan) checkDraws() error {
 			return nil // a search has fewer points
 		}
 		if err != nil {
-			return p.inFile(err)
+			return p.withFilePosition(err)
 		}
 	}
 	return nil
 }
 
-// inFile adds the place in the file to an error of an expression.
-func (p *Plan) inFile(err error) error {
+// withFilePosition adds the place in the file to an error of an expression.
+func (p *Plan) withFilePosition(err error) error {
 	var failed *evaluationError
-	var none *exhausted
+	var none *drawsExhaustedError
 	switch {
 	case errors.As(err, &failed):
 		return p.spec.errorAt(failed.x.at, "%v; hint: exclude such configurations with a constraint, or change the values", failed)
 	case errors.As(err, &none):
-		return p.spec.errorAt(none.by.at, "%v", none)
+		return p.spec.errorAt(none.constraint.at, "%v", none)
 	default:
 		return err
 	}
@@ -278,7 +278,7 @@ func (p *Plan) inFile(err error) error {
 // constraints connect, and multiplies. The first call may take a second; its result is kept.
 func (p *Plan) Count() Count {
 	p.countOnce.Do(func() {
-		if p.draws {
+		if p.isSampled {
 			p.count = Count{Trials: p.size, Exact: true, Bounded: p.size < math.MaxInt64}
 			return
 		}
@@ -290,11 +290,11 @@ func (p *Plan) Count() Count {
 func (p *Plan) countGrid() Count {
 	e := newEvaluator(p.spec.Space)
 	exact, left := true, p.points
-	for _, c := range p.components(false) {
-		visited, number := c.size, inTurn
+	for _, c := range p.connectedComponents(false) {
+		visited, number := c.size, sequentialOrder
 		if c.size > maxEnumerated {
-			if n, ok := p.walker(c.dims, c.constraints, maxEnumerated).count(); ok {
-				left = fraction(left, n, c.size)
+			if n, ok := p.newGridWalker(c.dims, c.constraints, maxEnumerated).countAllowed(); ok {
+				left = scaleByRatio(left, n, c.size)
 				continue
 			}
 			exact = false
@@ -305,19 +305,19 @@ func (p *Plan) countGrid() Count {
 			}
 		}
 		allowed := int64(0)
-		p.each(c, e, visited, number, func() bool {
+		p.forEachCombination(c, e, visited, number, func() bool {
 			// A point where a constraint cannot be computed is not excluded: it is a trial that At will refuse.
-			if by, err := e.firstFalse(c.constraints); by == nil || err != nil {
+			if by, err := e.firstViolated(c.constraints); by == nil || err != nil {
 				allowed++
 			}
 			return true
 		})
-		left = fraction(left, allowed, visited)
+		left = scaleByRatio(left, allowed, visited)
 	}
 	n := Count{Trials: left * p.repeat, Excluded: (p.points - left) * p.repeat, Exact: exact, Bounded: true}
 	p.countIncluded(&n)
-	if p.before != nil {
-		n = p.countEdited(n)
+	if p.previousPlan != nil {
+		n = p.countAfterEdit(n)
 	}
 	if p.spec.RunCap > 0 {
 		n.Trials = min(n.Trials, p.spec.RunCap)
@@ -325,8 +325,8 @@ func (p *Plan) countGrid() Count {
 	return n
 }
 
-// fraction returns total·part/whole, rounded down, without overflow; part ≤ whole.
-func fraction(total, part, whole int64) int64 {
+// scaleByRatio returns total·part/whole, rounded down, without overflow; part ≤ whole.
+func scaleByRatio(total, part, whole int64) int64 {
 	hi, lo := bits.Mul64(uint64(total), uint64(part))
 	q, _ := bits.Div64(hi, lo, uint64(whole))
 	return int64(min(q, math.MaxInt64))

@@ -24,8 +24,8 @@ func (s *Spec) Declared() []string {
 	return names
 }
 
-// defineByRun rejects the keys that need all trials in advance, and decodes include, whose names cannot be checked yet.
-func (d *decoder) defineByRun(s *Spec, given keyLookup) {
+// decodeDefineByRun rejects the keys that need all trials in advance, and decodes include, whose names cannot be checked yet.
+func (d *decoder) decodeDefineByRun(s *Spec, given keyLookup) {
 	for _, key := range []string{"continue", "first", "reuse"} {
 		if n, ok := given(key); ok && (key != "reuse" || s.Reuse) {
 			d.errorf(n, "%s cannot be combined with define_by_run, because the trials are not known in advance", key)
@@ -36,23 +36,23 @@ func (d *decoder) defineByRun(s *Spec, given keyLookup) {
 		return
 	}
 	for _, item := range itemsOf(n) {
-		v, ok := d.value(item)
+		v, ok := d.decodeValue(item)
 		if point, isMapping := v.(map[string]any); isMapping {
 			s.Enqueued = append(s.Enqueued, point)
 		} else if ok {
-			d.errorf(item, "include must be a list of configurations, such as [{lr: 0.1}], not %s", describe(item))
+			d.errorf(item, "include must be a list of configurations, such as [{lr: 0.1}], not %s", describeNode(item))
 		}
 	}
 }
 
-// proposeByRun computes a trial with a new configuration. number counts the configurations, and rung selects the budget, if any.
-func (p *Plan) proposeByRun(index, number int64, rung int, trials []*sweeps.Trial, earlier prior) (sweeps.Planned, error) {
+// proposeDefineByRun computes a trial with a new configuration. number counts the configurations, and rung selects the budget, if any.
+func (p *Plan) proposeDefineByRun(index, number int64, rung int, trials []*sweeps.Trial, earlier priorTrials) (sweeps.Planned, error) {
 	e, method := newEvaluator(p.spec.Space), p.spec.Method
 	if b := p.spec.Budget; b != nil {
 		e.set(b.param, b.Rungs[rung])
 		method = b.Sampler
 	}
-	propose := searches[method]
+	propose := adaptiveMethods[method]
 	if method == Random && p.spec.Unique {
 		propose = search.Random
 	}
@@ -61,15 +61,15 @@ func (p *Plan) proposeByRun(index, number int64, rung int, trials []*sweeps.Tria
 	var err error
 	switch {
 	case number < int64(len(p.spec.Enqueued)):
-		values, err = p.enqueued(e, number)
+		values, err = p.setIncludedConfiguration(e, number)
 		why = "a configuration of include"
 	case method == Grid:
 		e, values, err = p.nextCombination(trials)
 		why = "the next combination of the values that trials have defined"
 	case propose != nil:
-		values, why, err = p.searchByRun(e, propose, trials, earlier)
+		values, why, err = p.searchLearnedSpace(e, propose, trials, earlier)
 	default:
-		values, err = p.spreadByRun(number, trials), p.drawTo(e, number)
+		values, err = p.drawFromLearnedSpace(number, trials), p.drawInto(e, number)
 		why = "drawn by method " + string(method)
 	}
 	if err == nil {
@@ -78,62 +78,62 @@ func (p *Plan) proposeByRun(index, number int64, rung int, trials []*sweeps.Tria
 	if err != nil {
 		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
-	params := p.params(e, index)
+	params := p.trialParams(e, index)
 	maps.Copy(params, values)
 	if p.spec.Budget != nil {
 		why = ": " + why // it follows the promoter's reason
 	}
-	return sweeps.Planned{Index: index, ID: p.id(params, index/p.repeat), Params: params, Why: why}, nil
+	return sweeps.Planned{Index: index, ID: p.trialID(params, index/p.repeat), Params: params, Why: why}, nil
 }
 
-// enqueued sets an evaluator to a configuration of include, and returns the values that the sweep file does not declare. The
+// setIncludedConfiguration sets an evaluator to a configuration of include, and returns the values that the sweep file does not declare. The
 // declared parameters that the configuration leaves open are drawn until the constraints hold.
-func (p *Plan) enqueued(e *evaluator, number int64) (sweeps.Params, error) {
+func (p *Plan) setIncludedConfiguration(e *evaluator, number int64) (sweeps.Params, error) {
 	point := p.spec.Enqueued[number]
 	values := maps.Clone(point)
 	var by *expression
 	for try := range maxTries {
-		e.invalidate()
+		e.invalidateDerived()
 		for i, q := range p.spec.Space.params {
 			if v, has := point.Get(q.name()); has {
 				e.set(i, v)
 				delete(values, q.name())
 				delete(values, q.path[0])
 			} else if q.isChosenByMethod() {
-				e.set(i, q.quantile(p.spread(i, number, try)))
+				e.set(i, q.quantile(p.unitSample(i, number, try)))
 			}
 		}
 		var err error
-		if by, err = e.firstFalse(p.spec.Space.constraints); by == nil {
+		if by, err = e.firstViolated(p.spec.Space.constraints); by == nil {
 			return values, err
 		}
 	}
-	return nil, fmt.Errorf("%w: item %d of include is ruled out by %s", sweeps.ErrInvalid, number+1, by.owner)
+	return nil, fmt.Errorf("%w: item %d of include is ruled out by %s", sweeps.ErrInvalid, number+1, by.subject)
 }
 
-// searchByRun proposes a point of the declared and the learned dimensions. It sets the evaluator to the declared part.
-func (p *Plan) searchByRun(e *evaluator, propose func(search.Space, search.History, uint64) search.Proposal, trials []*sweeps.Trial, earlier prior) (sweeps.Params, string, error) {
-	axes, declared := p.spec.Space.axes()
+// searchLearnedSpace proposes a point of the declared and the learned dimensions. It sets the evaluator to the declared part.
+func (p *Plan) searchLearnedSpace(e *evaluator, propose func(search.Space, search.History, uint64) search.Proposal, trials []*sweeps.Trial, earlier priorTrials) (sweeps.Params, string, error) {
+	axes, declared := p.spec.Space.searchAxes()
 	if p.spec.Budget != nil {
-		axes, declared = p.lengths(trials)
+		axes, declared = p.axesWithBudget(trials)
 	}
-	own := p.observe(axes, declared, trials)
-	l := learn(declared, own)
+	own := p.observations(axes, declared, trials)
+	l := learnSpace(declared, own)
 	if len(l.params) == 0 { // only until the first trial has ended, because the ranges may have changed since
-		l = learn(declared, p.observe(axes, declared, slices.Concat(earlier.results, slices.Concat(earlier.estimates...))))
+		l = learnSpace(declared, p.observations(axes, declared, slices.Concat(earlier.results, slices.Concat(earlier.estimates...))))
 	}
 	if len(l.params) == 0 && !slices.ContainsFunc(axes, func(a axis) bool { return a.budget == nil }) {
 		return nil, "drawn by the trial, because no trial has defined the search space yet", nil
 	}
-	h := p.history(axes, declared, nil, noBlock)
-	p.recordByRun(&h, l, own)
-	estimate := p.inform(&h, l.space, earlier, func(t *sweeps.Trial) (search.Point, bool) {
-		if observed := p.observe(axes, declared, []*sweeps.Trial{t}); len(observed) > 0 {
-			return l.locate(observed[0], false)
+	h := p.searchHistory(axes, declared, nil, noBlock)
+	p.recordObservations(&h, l, own)
+	estimate := p.addPriorToHistory(&h, l.space, earlier, func(t *sweeps.Trial) (search.Point, bool) {
+		if observed := p.observations(axes, declared, []*sweeps.Trial{t}); len(observed) > 0 {
+			return l.pointOf(observed[0], false)
 		}
 		return nil, false
 	})
-	proposal := search.Proposal{Point: estimate, Why: whyEstimate}
+	proposal := search.Proposal{Point: estimate, Why: estimateReason}
 	if estimate == nil {
 		proposal = propose(l.space, h, p.spec.Seed)
 	}
@@ -143,15 +143,15 @@ func (p *Plan) searchByRun(e *evaluator, propose func(search.Space, search.Histo
 	if proposal.Point == nil {
 		return nil, "", sweeps.ErrNotYet // a running trial may define more parameters
 	}
-	p.place(e, axes, proposal.Point)
-	return l.values(proposal.Point), proposal.Why + p.expected(proposal), nil
+	p.setEvaluatorToPoint(e, axes, proposal.Point)
+	return l.paramsAt(proposal.Point), proposal.Why + p.describePrediction(proposal), nil
 }
 
-// recordByRun adds the trials to a history. The repetitions of a configuration count once, with the mean of their results.
-func (p *Plan) recordByRun(h *search.History, l *learned, own []observation) {
+// recordObservations adds the trials to a history. The repetitions of a configuration count once, with the mean of their results.
+func (p *Plan) recordObservations(h *search.History, l *learnedSpace, own []observation) {
 	var completed []float64
 	for _, o := range own {
-		if value := p.cost(o.Trial); o.completed() && !math.IsNaN(value) {
+		if value := p.cost(o.Trial); o.isComplete() && !math.IsNaN(value) {
 			completed = append(completed, value)
 		}
 	}
@@ -170,42 +170,42 @@ func (p *Plan) recordByRun(h *search.History, l *learned, own []observation) {
 		for ; len(own) > 0 && own[0].Index/p.repeat == first.Index/p.repeat; own = own[1:] {
 			block = append(block, own[0].Trial)
 		}
-		point, _ := l.locate(first, true)
-		p.record(h, point, block, cost)
+		point, _ := l.pointOf(first, true)
+		p.addToHistory(h, point, block, cost)
 	}
 }
 
-// spreadByRun returns the values of a draw of sobol or lhs. For other methods the trial draws them, because it knows its exact ranges.
-func (p *Plan) spreadByRun(number int64, trials []*sweeps.Trial) sweeps.Params {
+// drawFromLearnedSpace returns the values of a draw of sobol or lhs. For other methods the trial draws them, because it knows its exact ranges.
+func (p *Plan) drawFromLearnedSpace(number int64, trials []*sweeps.Trial) sweeps.Params {
 	if p.spec.Method != Sobol && p.spec.Method != LatinHypercube {
 		return nil
 	}
-	l := learn(nil, p.observe(nil, nil, trials))
+	l := learnSpace(nil, p.observations(nil, nil, trials))
 	draws := &Plan{spec: p.spec, size: p.size, repeat: p.repeat}
 	point := make(search.Point, len(l.space))
 	for i, d := range l.space {
-		draws.keys, draws.axis = append(draws.keys, drawKey(p.spec.Seed, []string{d.Name})), append(draws.axis, len(p.keys)+i)
+		draws.drawKeys, draws.sobolDimensions = append(draws.drawKeys, drawKey(p.spec.Seed, []string{d.Name})), append(draws.sobolDimensions, len(p.drawKeys)+i)
 		point[i] = math.NaN()
-		if l.exists(point, i) {
-			point[i] = coordinateAt(d, draws.spread(i, number, 0))
+		if l.dimensionExists(point, i) {
+			point[i] = coordinateAt(d, draws.unitSample(i, number, 0))
 		}
 	}
-	return l.values(point)
+	return l.paramsAt(point)
 }
 
-// inherit copies the suggested parameters of a trial to the one that continues it. Population-based training perturbs them.
-func (p *Plan) inherit(params sweeps.Params, from *sweeps.Trial, explore bool, index int64) {
+// inheritSuggestions copies the suggested parameters of a trial to the one that continues it. Population-based training perturbs them.
+func (p *Plan) inheritSuggestions(params sweeps.Params, from *sweeps.Trial, explore bool, index int64) {
 	if !p.spec.DefineByRun {
 		return
 	}
-	observed := p.observe(nil, nil, []*sweeps.Trial{from})
-	for _, s := range observed[0].suggested {
+	observed := p.observations(nil, nil, []*sweeps.Trial{from})
+	for _, s := range observed[0].suggestions {
 		params[s.Name] = s.Value
 	}
 	if explore {
-		l := learn(nil, observed)
-		point, _ := l.locate(observed[0], false)
-		maps.Copy(params, l.values(l.space.Perturb(point, mix(p.spec.Seed), int(index))))
+		l := learnSpace(nil, observed)
+		point, _ := l.pointOf(observed[0], false)
+		maps.Copy(params, l.paramsAt(l.space.Perturb(point, splitMix64(p.spec.Seed), int(index))))
 	}
 }
 
@@ -214,7 +214,7 @@ func (p *Plan) inherit(params sweeps.Params, from *sweeps.Trial, explore bool, i
 func (p *Plan) extendSuggested(from *sweeps.Trial, changed map[string]any, params sweeps.Params) (differs bool, err error) {
 	for _, s := range sweeps.ParseSuggestions(from.Suggested) {
 		v, has := changed[s.Name]
-		if !has || !p.spec.Space.lacks(s.Name) {
+		if !has || !p.spec.Space.lacksParameter(s.Name) {
 			continue
 		}
 		if r := rangeOf(s); math.IsNaN(r.coordinate(v)) && !p.spec.runsFunction() {
@@ -236,7 +236,7 @@ func (p *Plan) nextCombination(trials []*sweeps.Trial) (*evaluator, sweeps.Param
 	}
 	file := *p.spec
 	file.DefineByRun, file.Repeat = false, 0
-	grid, err := file.plan()
+	grid, err := file.uncheckedPlan()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -249,11 +249,11 @@ func (p *Plan) nextCombination(trials []*sweeps.Trial) (*evaluator, sweeps.Param
 		return string(b)
 	}
 	groups := map[string][]observation{}
-	for _, o := range p.observe(nil, nil, trials) {
+	for _, o := range p.observations(nil, nil, trials) {
 		groups[key(o.Params)] = append(groups[key(o.Params)], o)
 	}
-	for i := grid.skip(0); i < grid.size; i = grid.skip(i + 1) {
-		e, err := grid.combine(i)
+	for i := grid.skipInGrid(0); i < grid.size; i = grid.skipInGrid(i + 1) {
+		e, err := grid.evaluateGridPoint(i)
 		if errors.Is(err, sweeps.ErrExcluded) {
 			continue
 		}
@@ -261,23 +261,23 @@ func (p *Plan) nextCombination(trials []*sweeps.Trial) (*evaluator, sweeps.Param
 			return nil, nil, err
 		}
 		values := sweeps.Params{}
-		if found, err := untried(groups[key(grid.params(e, i))], values); found || err != nil {
+		if found, err := findUntriedBranch(groups[key(grid.trialParams(e, i))], values); found || err != nil {
 			return e, values, err
 		}
 	}
 	return nil, nil, sweeps.ErrNotYet
 }
 
-// untried extends values to a branch that none of the trials has taken. All trials have the values so far. Each branch uses the range
+// findUntriedBranch extends values to a branch that none of the trials has taken. All trials have the values so far. Each branch uses the range
 // that its own trials defined, so conditional parameters and dependent ranges are enumerated exactly.
-func untried(trials []observation, values sweeps.Params) (found bool, err error) {
+func findUntriedBranch(trials []observation, values sweeps.Params) (found bool, err error) {
 	if len(trials) == 0 {
 		return true, nil
 	}
 	var next *sweeps.Suggestion
 	for _, o := range trials {
-		if i := slices.IndexFunc(o.suggested, func(s sweeps.Suggestion) bool { _, has := values[s.Name]; return !has }); i >= 0 {
-			next = &o.suggested[i]
+		if i := slices.IndexFunc(o.suggestions, func(s sweeps.Suggestion) bool { _, has := values[s.Name]; return !has }); i >= 0 {
+			next = &o.suggestions[i]
 			break
 		}
 	}
@@ -285,7 +285,7 @@ func untried(trials []observation, values sweeps.Params) (found bool, err error)
 		return false, nil
 	}
 	r := rangeOf(*next)
-	if r.count() == 0 {
+	if r.valueCount() == 0 {
 		return false, fmt.Errorf("%w: grid search cannot enumerate the continuous range of %s", sweeps.ErrInvalid, next.Name)
 	}
 	branches := map[string][]observation{}
@@ -295,9 +295,9 @@ func untried(trials []observation, values sweeps.Params) (found bool, err error)
 			branches[key] = append(branches[key], o)
 		}
 	}
-	for i := range r.count() {
-		values[next.Name] = r.nth(i)
-		if found, err := untried(branches[string(sweeps.AppendPoint(nil, values[next.Name]))], values); found || err != nil {
+	for i := range r.valueCount() {
+		values[next.Name] = r.nthValue(i)
+		if found, err := findUntriedBranch(branches[string(sweeps.AppendPoint(nil, values[next.Name]))], values); found || err != nil {
 			return found, err
 		}
 	}

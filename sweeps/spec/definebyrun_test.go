@@ -124,11 +124,11 @@ func TestDefineByRunInfersConditionsAndRanges(t *testing.T) {
 		return 0
 	})
 	var got []string
-	l := learn(nil, p.observe(nil, nil, trials))
+	l := learnSpace(nil, p.observations(nil, nil, trials))
 	for i, d := range l.space {
 		text := d.Name + " " + l.params[i].describe().Text
 		for _, x := range d.When {
-			text += fmt.Sprintf(" %v", l.params[d.Parent].at(float64(x)))
+			text += fmt.Sprintf(" %v", l.params[d.Parent].valueAt(float64(x)))
 		}
 		got = append(got, text)
 	}

@@ -15,21 +15,21 @@ import (
 // observation is a trial, with its parsed suggestions and its coordinates in the declared dimensions.
 type observation struct {
 	*sweeps.Trial
-	suggested []sweeps.Suggestion
-	declared  search.Point
+	suggestions   []sweeps.Suggestion
+	declaredPoint search.Point
 }
 
-// observe returns the trials that lie inside the declared space.
-func (p *Plan) observe(axes []axis, declared search.Space, trials []*sweeps.Trial) (list []observation) {
+// observations returns the trials that lie inside the declared space.
+func (p *Plan) observations(axes []axis, declared search.Space, trials []*sweeps.Trial) (list []observation) {
 	for _, t := range trials {
-		point, inside := p.locate(axes, declared, t.Params)
+		point, inside := p.pointOf(axes, declared, t.Params)
 		if !inside {
 			continue
 		}
 		parsed, known := p.suggestions.Load(t.Suggested)
 		if !known {
 			parsed = slices.DeleteFunc(sweeps.ParseSuggestions(t.Suggested), func(s sweeps.Suggestion) bool {
-				return !p.spec.Space.lacks(s.Name) || (s.Name == seedParameter && p.spec.Repeat > 0)
+				return !p.spec.Space.lacksParameter(s.Name) || (s.Name == seedParameter && p.spec.Repeat > 0)
 			})
 			p.suggestions.Store(t.Suggested, parsed)
 		}
@@ -38,13 +38,13 @@ func (p *Plan) observe(axes []axis, declared search.Space, trials []*sweeps.Tria
 	return list
 }
 
-// completed reports whether the trial ran to its end, so that it has defined all of its parameters.
-func (o observation) completed() bool { return o.State == sweeps.TrialFinished && o.Outcome.OK() }
+// isComplete reports whether the trial ran to its end, so that it has defined all of its parameters.
+func (o observation) isComplete() bool { return o.State == sweeps.TrialFinished && o.Outcome.OK() }
 
 func (o observation) suggestion(name string) *sweeps.Suggestion {
-	for i := range o.suggested {
-		if o.suggested[i].Name == name {
-			return &o.suggested[i]
+	for i := range o.suggestions {
+		if o.suggestions[i].Name == name {
+			return &o.suggestions[i]
 		}
 	}
 	return nil
@@ -69,8 +69,8 @@ func rangeOf(s sweeps.Suggestion) valueRange {
 	return valueRange{s}
 }
 
-func (r valueRange) choice(v any) int {
-	if i := slices.IndexFunc(r.Choices, func(c any) bool { return same(c, v) }); i >= 0 {
+func (r valueRange) choiceIndex(v any) int {
+	if i := slices.IndexFunc(r.Choices, func(c any) bool { return identicalValues(c, v) }); i >= 0 {
 		return i
 	}
 	return slices.IndexFunc(r.Choices, func(c any) bool { return equalValues(c, v) })
@@ -79,10 +79,10 @@ func (r valueRange) choice(v any) int {
 // equals reports whether a suggestion has this range.
 func (r valueRange) equals(s *sweeps.Suggestion) bool {
 	if r.Choices != nil || s.Choices != nil {
-		if slices.EqualFunc(r.Choices, s.Choices, same) {
+		if slices.EqualFunc(r.Choices, s.Choices, identicalValues) {
 			return true
 		}
-		return len(r.Choices) == len(s.Choices) && !slices.ContainsFunc(s.Choices, func(c any) bool { return r.choice(c) < 0 })
+		return len(r.Choices) == len(s.Choices) && !slices.ContainsFunc(s.Choices, func(c any) bool { return r.choiceIndex(c) < 0 })
 	}
 	return r.Min == s.Min && r.Max == s.Max && r.Step == s.Step && r.Log == s.Log && r.Integer == s.Integer
 }
@@ -92,7 +92,7 @@ func (r valueRange) union(other valueRange) valueRange {
 	switch {
 	case r.Choices != nil:
 		for _, c := range other.Choices {
-			if r.choice(c) < 0 {
+			if r.choiceIndex(c) < 0 {
 				r.Choices = append(slices.Clip(r.Choices), c)
 			}
 		}
@@ -105,8 +105,8 @@ func (r valueRange) union(other valueRange) valueRange {
 	return rangeOf(r.Suggestion)
 }
 
-// count returns the number of values, or 0 for a continuous range.
-func (r valueRange) count() int64 {
+// valueCount returns the number of values, or 0 for a continuous range.
+func (r valueRange) valueCount() int64 {
 	switch {
 	case r.Choices != nil:
 		return int64(len(r.Choices))
@@ -118,8 +118,8 @@ func (r valueRange) count() int64 {
 	return 0
 }
 
-// nth returns a value of a discrete range.
-func (r valueRange) nth(i int64) any {
+// nthValue returns a value of a discrete range.
+func (r valueRange) nthValue(i int64) any {
 	if r.Choices != nil {
 		return r.Choices[i]
 	}
@@ -134,14 +134,16 @@ func (r valueRange) nth(i int64) any {
 	return v
 }
 
-// indexed reports whether the coordinate is the position of a value, and not the value itself.
-func (r valueRange) indexed() bool { return r.count() == 1 || (r.count() > 1 && !r.Log) }
+// usesIndexCoordinates reports whether the coordinate is the position of a value, and not the value itself.
+func (r valueRange) usesIndexCoordinates() bool {
+	return r.valueCount() == 1 || (r.valueCount() > 1 && !r.Log)
+}
 
 func (r valueRange) dimension() search.Dimension {
-	if !r.indexed() {
+	if !r.usesIndexCoordinates() {
 		return search.Dimension{Name: r.Name, Low: r.Min, High: r.Max, Log: r.Log, Integer: r.Integer}
 	}
-	d := search.Dimension{Name: r.Name, High: float64(r.count() - 1), Integer: true}
+	d := search.Dimension{Name: r.Name, High: float64(r.valueCount() - 1), Integer: true}
 	if _, numeric := sortedNumbers(r.Choices); !numeric {
 		d.Integer, d.Choices = false, len(r.Choices)
 	}
@@ -153,25 +155,25 @@ func (r valueRange) coordinate(v any) float64 {
 	x := asNumber(v)
 	switch {
 	case r.Choices != nil:
-		if i := r.choice(v); i >= 0 {
+		if i := r.choiceIndex(v); i >= 0 {
 			return float64(i)
 		}
 		return math.NaN()
 	case math.IsNaN(x) || x < r.Min || x > r.Max:
 		return math.NaN()
-	case r.count() == 1:
+	case r.valueCount() == 1:
 		return 0
-	case r.indexed():
-		return min(math.Round((x-r.Min)/r.Step), float64(r.count()-1))
+	case r.usesIndexCoordinates():
+		return min(math.Round((x-r.Min)/r.Step), float64(r.valueCount()-1))
 	}
 	return x
 }
 
-// at is the inverse of coordinate.
-func (r valueRange) at(x float64) any {
+// valueAt is the inverse of coordinate.
+func (r valueRange) valueAt(x float64) any {
 	switch {
-	case r.indexed():
-		return r.nth(int64(x))
+	case r.usesIndexCoordinates():
+		return r.nthValue(int64(x))
 	case r.Integer:
 		return int64(x)
 	}
@@ -179,11 +181,11 @@ func (r valueRange) at(x float64) any {
 }
 
 func (r valueRange) describe() ParameterInfo {
-	info := ParameterInfo{Name: r.Name, Distribution: Uniform, Size: r.count()}
+	info := ParameterInfo{Name: r.Name, Distribution: Uniform, Size: r.valueCount()}
 	info.Text = sweeps.FormatValue(sweeps.Whole(r.Min)) + " to " + sweeps.FormatValue(sweeps.Whole(r.Max))
 	switch {
 	case r.Choices != nil:
-		info.Distribution, info.Text = Categorical, textOf(r.Choices)
+		info.Distribution, info.Text = Categorical, joinValues(r.Choices)
 	case r.Log:
 		info.Distribution = LogUniform
 	case r.Integer:
@@ -219,18 +221,18 @@ type definition struct {
 // maxVariants bounds the number of dimensions of one name.
 const maxVariants = 8
 
-// definitions returns the parameters that the trials defined, in the order of their first use.
-func definitions(trials []observation) (list []*definition) {
+// collectDefinitions returns the parameters that the trials defined, in the order of their first use.
+func collectDefinitions(trials []observation) (list []*definition) {
 	byName := map[string]*definition{}
 	for _, o := range trials {
-		for i, s := range o.suggested {
+		for i, s := range o.suggestions {
 			d := byName[s.Name]
 			if d == nil {
 				d = &definition{union: rangeOf(s)}
 				byName[s.Name], list = d, append(list, d)
 			}
 			d.uses++
-			if slices.ContainsFunc(d.variants, func(r valueRange) bool { return r.equals(&o.suggested[i]) }) {
+			if slices.ContainsFunc(d.variants, func(r valueRange) bool { return r.equals(&o.suggestions[i]) }) {
 				continue
 			}
 			d.union = d.union.union(rangeOf(s))
@@ -244,14 +246,14 @@ func definitions(trials []observation) (list []*definition) {
 
 // SuggestedParameters describes the parameters that the trials of a define-by-run sweep have defined.
 func (s *Spec) SuggestedParameters(trials []*sweeps.Trial) (list []ParameterInfo) {
-	for _, d := range definitions((&Plan{spec: s}).observe(nil, nil, trials)) {
+	for _, d := range collectDefinitions((&Plan{spec: s}).observations(nil, nil, trials)) {
 		list = append(list, d.union.describe())
 	}
 	return list
 }
 
-// learned is a search space: the declared dimensions, followed by one for each of params.
-type learned struct {
+// learnedSpace is a search space: the declared dimensions, followed by one for each of params.
+type learnedSpace struct {
 	space  search.Space
 	params []learnedParam
 }
@@ -261,20 +263,20 @@ type learnedParam struct {
 	variant bool // the name has one dimension for each of its ranges
 }
 
-// learn infers the search space. If another parameter selects the range of a name, such as a learning rate for each optimizer, each
+// learnSpace infers the search space. If another parameter selects the range of a name, such as a learning rate for each optimizer, each
 // range becomes a conditional dimension. Otherwise the dimension spans all ranges, and a trial clips the value to its own.
-func learn(declared search.Space, trials []observation) *learned {
-	l := &learned{space: slices.Clip(declared)}
+func learnSpace(declared search.Space, trials []observation) *learnedSpace {
+	l := &learnedSpace{space: slices.Clip(declared)}
 	points := make([]search.Point, len(trials))
 	for i, o := range trials {
-		points[i] = slices.Clip(o.declared)
+		points[i] = slices.Clip(o.declaredPoint)
 	}
 	dimension := func(q learnedParam) search.Dimension {
 		d := q.dimension()
-		d.Parent, d.When = l.condition(q, trials, points)
+		d.Parent, d.When = l.inferCondition(q, trials, points)
 		return d
 	}
-	for _, def := range definitions(trials) {
+	for _, def := range collectDefinitions(trials) {
 		var params []learnedParam
 		var dims search.Space
 		if n := len(def.variants); n > 1 && n <= maxVariants && def.uses >= 2*n {
@@ -295,15 +297,15 @@ func learn(declared search.Space, trials []observation) *learned {
 			}
 			l.params, l.space = append(l.params, params[k]), append(l.space, dims[k])
 			for i, o := range trials {
-				points[i] = append(points[i], params[k].locate(o, false))
+				points[i] = append(points[i], params[k].coordinateOf(o, false))
 			}
 		}
 	}
 	return l
 }
 
-// locate returns the coordinate of a trial, or NaN if it has none.
-func (q learnedParam) locate(o observation, proposed bool) float64 {
+// coordinateOf returns the coordinate of a trial, or NaN if it has none.
+func (q learnedParam) coordinateOf(o observation, proposed bool) float64 {
 	if s := o.suggestion(q.Name); s != nil && q.variant && !q.equals(s) {
 		return math.NaN()
 	}
@@ -311,7 +313,7 @@ func (q learnedParam) locate(o observation, proposed bool) float64 {
 	if v, has := o.value(q.Name, proposed); has {
 		x = q.coordinate(v)
 		if math.IsNaN(x) && proposed {
-			return q.locate(o, false)
+			return q.coordinateOf(o, false)
 		}
 	}
 	return x
@@ -320,14 +322,14 @@ func (q learnedParam) locate(o observation, proposed bool) float64 {
 // maxParentValues bounds the values of a parameter on which another one may depend.
 const maxParentValues = 100
 
-// condition finds the discrete dimension with the fewest values that separates the trials with a parameter from those without it.
+// inferCondition finds the discrete dimension with the fewest values that separates the trials with a parameter from those without it.
 // when is nil if there is none. A wrong guess corrects itself: the trial that contradicts it draws the value, and is recorded.
-func (l *learned) condition(q learnedParam, trials []observation, points []search.Point) (parent int, when []int) {
+func (l *learnedSpace) inferCondition(q learnedParam, trials []observation, points []search.Point) (parent int, when []int) {
 	var with, without []search.Point
 	for i, o := range trials {
 		if s := o.suggestion(q.Name); s != nil && (!q.variant || q.equals(s)) {
 			with = append(with, points[i])
-		} else if o.completed() || s != nil {
+		} else if o.isComplete() || s != nil {
 			without = append(without, points[i])
 		}
 	}
@@ -361,8 +363,8 @@ func (l *learned) condition(q learnedParam, trials []observation, points []searc
 	return parent, when
 }
 
-// exists reports whether a dimension exists at a point whose earlier coordinates are set.
-func (l *learned) exists(point search.Point, i int) bool {
+// dimensionExists reports whether a dimension exists at a point whose earlier coordinates are set.
+func (l *learnedSpace) dimensionExists(point search.Point, i int) bool {
 	d := &l.space[i]
 	if len(d.When) == 0 {
 		return true
@@ -370,14 +372,14 @@ func (l *learned) exists(point search.Point, i int) bool {
 	return !math.IsNaN(point[d.Parent]) && slices.Contains(d.When, int(point[d.Parent]))
 }
 
-// locate returns the point of a trial, and whether the trial has all of its coordinates. A missing one is drawn, because the result did
+// pointOf returns the point of a trial, and whether the trial has all of its coordinates. A missing one is drawn, because the result did
 // not depend on it. The search must learn from the proposed values: otherwise it would propose a clipped value again and again.
-func (l *learned) locate(o observation, proposed bool) (point search.Point, complete bool) {
-	point, complete = slices.Clone(o.declared), true
+func (l *learnedSpace) pointOf(o observation, proposed bool) (point search.Point, complete bool) {
+	point, complete = slices.Clone(o.declaredPoint), true
 	for _, q := range l.params {
 		i, x := len(point), math.NaN()
-		if l.exists(point, i) {
-			x = q.locate(o, proposed)
+		if l.dimensionExists(point, i) {
+			x = q.coordinateOf(o, proposed)
 			if math.IsNaN(x) {
 				x, complete = coordinateAt(l.space[i], rand.New(rand.NewPCG(uint64(o.Index), uint64(i))).Float64()), false
 			}
@@ -387,12 +389,12 @@ func (l *learned) locate(o observation, proposed bool) (point search.Point, comp
 	return point, complete
 }
 
-// values returns the learned parameters at a point.
-func (l *learned) values(point search.Point) sweeps.Params {
+// paramsAt returns the learned parameters at a point.
+func (l *learnedSpace) paramsAt(point search.Point) sweeps.Params {
 	values := sweeps.Params{}
 	for i, x := range point[len(point)-len(l.params):] {
 		if !math.IsNaN(x) {
-			values[l.params[i].Name] = l.params[i].at(x)
+			values[l.params[i].Name] = l.params[i].valueAt(x)
 		}
 	}
 	return values

@@ -31,11 +31,11 @@ type derivedMetric struct {
 	inputs, params []string
 }
 
-func variable(group string, i int) string { return "$" + group + strconv.Itoa(i) }
+func variableName(group string, i int) string { return "$" + group + strconv.Itoa(i) }
 
 // DerivedMetrics returns the names of the derived metrics, in the order of the file.
 func (s *Spec) DerivedMetrics() (names []string) {
-	for _, m := range s.derived {
+	for _, m := range s.derivedMetrics {
 		names = append(names, m.name)
 	}
 	return names
@@ -45,7 +45,7 @@ func (s *Spec) DerivedMetrics() (names []string) {
 func (s *Spec) IsDerived(metric string) bool { return s.derivedNamed(metric) != nil }
 
 func (s *Spec) derivedNamed(name string) *derivedMetric {
-	for _, m := range s.derived {
+	for _, m := range s.derivedMetrics {
 		if m.name == name {
 			return m
 		}
@@ -55,18 +55,18 @@ func (s *Spec) derivedNamed(name string) *derivedMetric {
 
 // Inputs returns the metrics of the script that a metric is computed from: the metric itself, unless it is derived.
 func (s *Spec) Inputs(metric string) []string {
-	return slices.DeleteFunc(s.dependencies(nil, metric), s.IsDerived)
+	return slices.DeleteFunc(s.appendDependencies(nil, metric), s.IsDerived)
 }
 
-// dependencies adds a metric to a list, and all metrics that it depends on.
-func (s *Spec) dependencies(list []string, metric string) []string {
+// appendDependencies adds a metric to a list, and all metrics that it depends on.
+func (s *Spec) appendDependencies(list []string, metric string) []string {
 	if slices.Contains(list, metric) {
 		return list
 	}
 	list = append(list, metric)
 	if m := s.derivedNamed(metric); m != nil {
 		for _, input := range m.inputs {
-			list = s.dependencies(list, input)
+			list = s.appendDependencies(list, input)
 		}
 	}
 	return list
@@ -92,9 +92,9 @@ func (s *Spec) ReadRules() []sweeps.MetricRule {
 	return rules
 }
 
-// withInputs adds rules for the inputs of derived metrics that the file does not list.
-func (s *Spec) withInputs(rules []sweeps.MetricRule) []sweeps.MetricRule {
-	for _, m := range s.derived {
+// withInputRules adds rules for the inputs of derived metrics that the file does not list.
+func (s *Spec) withInputRules(rules []sweeps.MetricRule) []sweeps.MetricRule {
+	for _, m := range s.derivedMetrics {
 		for _, input := range m.inputs {
 			if !slices.ContainsFunc(rules, func(r sweeps.MetricRule) bool { return r.Name == input }) {
 				rules = append(rules, sweeps.MetricRule{Name: input})
@@ -104,11 +104,11 @@ func (s *Spec) withInputs(rules []sweeps.MetricRule) []sweeps.MetricRule {
 	return rules
 }
 
-// formulas returns the expressions that some metrics depend on, by the names of their metrics.
-func (s *Spec) formulas(metrics ...string) map[string]string {
+// metricExpressions returns the expressions that some metrics depend on, by the names of their metrics.
+func (s *Spec) metricExpressions(metrics ...string) map[string]string {
 	found := map[string]string{}
 	for _, metric := range metrics {
-		for _, name := range s.dependencies(nil, metric) {
+		for _, name := range s.appendDependencies(nil, metric) {
 			if m := s.derivedNamed(name); m != nil {
 				found[name] = m.source
 			}
@@ -120,12 +120,12 @@ func (s *Spec) formulas(metrics ...string) map[string]string {
 // SameObjective reports whether the values of two files' objectives mean the same, whatever their goals.
 func (s *Spec) SameObjective(other *Spec) bool {
 	name := s.Objective.Name
-	return name == other.Objective.Name && maps.Equal(s.formulas(name), other.formulas(name))
+	return name == other.Objective.Name && maps.Equal(s.metricExpressions(name), other.metricExpressions(name))
 }
 
 // SameDerived reports whether two files define the same derived metrics.
 func (s *Spec) SameDerived(other *Spec) bool {
-	return maps.Equal(s.formulas(s.DerivedMetrics()...), other.formulas(other.DerivedMetrics()...))
+	return maps.Equal(s.metricExpressions(s.DerivedMetrics()...), other.metricExpressions(other.DerivedMetrics()...))
 }
 
 // SameResults reports whether two files give a trial the same results for any recorded series.
@@ -133,41 +133,41 @@ func (s *Spec) SameResults(other *Spec) bool {
 	return s.ResultRule().Equal(other.ResultRule()) && s.SameDerived(other)
 }
 
-// derivedMetrics compiles the derived metrics. The parameters must be known, because every other name is a metric.
-func (d *decoder) derivedMetrics(s *Spec) {
-	s.derived = d.derived
+// compileDerivedMetrics compiles the derived metrics. The parameters must be known, because every other name is a metric.
+func (d *decoder) compileDerivedMetrics(s *Spec) {
+	s.derivedMetrics = d.derivedMetrics
 	mistakes := len(d.errs)
-	for _, m := range s.derived {
-		if err := m.build(s); err != nil {
-			d.explainDerived(m, err)
+	for _, m := range s.derivedMetrics {
+		if err := m.parseAndCompile(s); err != nil {
+			d.reportDerivedMetricError(m, err)
 		}
 	}
 	if len(d.errs) > mistakes {
 		return
 	}
-	for _, m := range s.derived {
-		if slices.ContainsFunc(m.inputs, func(input string) bool { return slices.Contains(s.dependencies(nil, input), m.name) }) {
-			d.errorAt(m.at, "%s depends on itself; hint: give the derived metric a name that none of its inputs has", m.owner)
+	for _, m := range s.derivedMetrics {
+		if slices.ContainsFunc(m.inputs, func(input string) bool { return slices.Contains(s.appendDependencies(nil, input), m.name) }) {
+			d.errorAt(m.at, "%s depends on itself; hint: give the derived metric a name that none of its inputs has", m.subject)
 			return
 		}
 	}
 }
 
-func (d *decoder) explainDerived(m *derivedMetric, err error) {
+func (d *decoder) reportDerivedMetricError(m *derivedMetric, err error) {
 	at, message := m.locateError(err)
 	if message == "unexpected token EOF" {
 		message = "the expression is incomplete; hint: quote it if it has a colon or a comma in it"
 	}
-	d.errorAt(at, "%s: %s%s", m.owner, message, operatorHint(m.source, message))
+	d.errorAt(at, "%s: %s%s", m.subject, message, operatorHint(m.source, message))
 }
 
-// build finds the names that the expression reads, and compiles it.
-func (m *derivedMetric) build(s *Spec) error {
-	tree, err := guarded(func() (*parser.Tree, error) { return parser.Parse(m.source) })
+// parseAndCompile finds the names that the expression reads, and compiles it.
+func (m *derivedMetric) parseAndCompile(s *Spec) error {
+	tree, err := catchPanic(func() (*parser.Tree, error) { return parser.Parse(m.source) })
 	if err != nil {
 		return err
 	}
-	found := &references{paths: linker{}, local: map[string]bool{}}
+	found := &references{paths: pathCollector{}, local: map[string]bool{}}
 	if ast.Walk(&tree.Node, found); found.unknownCall != "" {
 		return fmt.Errorf("unknown function %q", found.unknownCall)
 	}
@@ -179,7 +179,7 @@ func (m *derivedMetric) build(s *Spec) error {
 		if found.local[found.paths[n][0]] {
 			continue
 		}
-		name, group, err := s.nameAt(found.paths[n])
+		name, group, err := s.resolveName(found.paths[n])
 		if err != nil {
 			return err
 		}
@@ -191,7 +191,7 @@ func (m *derivedMetric) build(s *Spec) error {
 		if !slices.Contains(*list, name) {
 			*list = append(*list, name)
 		}
-		v := variable(group, slices.Index(*list, name))
+		v := variableName(group, slices.Index(*list, name))
 		env[v], names[n.Location()] = kind, v
 	}
 	for _, n := range found.divisions {
@@ -204,7 +204,7 @@ func (m *derivedMetric) build(s *Spec) error {
 	for _, n := range found.nullable {
 		// A default would also apply to a misspelled name, and to a trial that was stopped before it reported the input.
 		if input := ast.Find(n, func(n ast.Node) bool { return isMetric[n] }); input != nil {
-			name, _, _ := s.nameAt(found.paths[input]) // it had no error above
+			name, _, _ := s.resolveName(found.paths[input]) // it had no error above
 			return fmt.Errorf("the metric %q cannot have a default, because the expression is not evaluated while an input is missing; "+
 				"hint: remove the ?? or the comparison with nil, and let the script print the default", name)
 		}
@@ -216,7 +216,7 @@ func (m *derivedMetric) build(s *Spec) error {
 	for name := range nondeterministic {
 		options = append(options, expr.DisableBuiltin(name))
 	}
-	if m.program, err = guarded(func() (*vm.Program, error) { return expr.Compile(m.source, options...) }); err != nil {
+	if m.program, err = catchPanic(func() (*vm.Program, error) { return expr.Compile(m.source, options...) }); err != nil {
 		return err
 	}
 	if t := m.program.Node().Type(); t != nil && !slices.Contains([]reflect.Kind{reflect.Int, reflect.Float64, reflect.Interface}, t.Kind()) {
@@ -225,8 +225,8 @@ func (m *derivedMetric) build(s *Spec) error {
 	return nil
 }
 
-// nameAt returns the parameter or metric that a path in a derived metric names, and which of the two groups it is in.
-func (s *Spec) nameAt(path []string) (name, group string, err error) {
+// resolveName returns the parameter or metric that a path in a derived metric names, and which of the two groups it is in.
+func (s *Spec) resolveName(path []string) (name, group string, err error) {
 	if path[0] == "$env" && len(path) > 1 {
 		path = path[1:]
 	}
@@ -255,7 +255,7 @@ func (s *Spec) nameAt(path []string) (name, group string, err error) {
 
 // references is an ast.Visitor that collects what decides the meaning of the names in an expression.
 type references struct {
-	paths       linker
+	paths       pathCollector
 	local       map[string]bool // the variables that let declares
 	divisions   []*ast.BinaryNode
 	nullable    []ast.Node // the operands that are tested for nil
@@ -271,18 +271,18 @@ func (r *references) Visit(node *ast.Node) {
 	case *ast.CallNode: // built-in functions have another type
 		r.unknownCall = n.Callee.String()
 	case *ast.BinaryNode:
-		if _, is := n.Right.(*ast.NilNode); is || n.Operator == "??" {
+		if _, ok := n.Right.(*ast.NilNode); ok || n.Operator == "??" {
 			r.nullable = append(r.nullable, n.Left)
 		}
-		if _, is := n.Left.(*ast.NilNode); is && n.Operator != "??" {
+		if _, ok := n.Left.(*ast.NilNode); ok && n.Operator != "??" {
 			r.nullable = append(r.nullable, n.Right)
 		}
 		if n.Operator == "/" {
 			left := n.Left
-			if product, is := left.(*ast.BinaryNode); is { // 2 * val/loss is parsed as (2 * val) / loss
+			if product, ok := left.(*ast.BinaryNode); ok { // 2 * val/loss is parsed as (2 * val) / loss
 				left = product.Right
 			}
-			if sign, is := left.(*ast.UnaryNode); is {
+			if sign, ok := left.(*ast.UnaryNode); ok {
 				left = sign.Node
 			}
 			r.divisions = append(r.divisions, &ast.BinaryNode{Left: left, Right: n.Right})
@@ -298,7 +298,7 @@ type renamer map[file.Location]string
 func (r renamer) Visit(node *ast.Node) {
 	switch (*node).(type) {
 	case *ast.IdentifierNode, *ast.MemberNode:
-		if name, is := r[(*node).Location()]; is {
+		if name, ok := r[(*node).Location()]; ok {
 			ast.Patch(node, &ast.IdentifierNode{Value: name})
 		}
 	}

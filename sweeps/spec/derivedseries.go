@@ -26,7 +26,7 @@ type Deriver struct {
 	// and the values that later reports are likely to change are left out.
 	Count func(metric string, series []sweeps.Point) (float64, error)
 
-	done map[string]Derivation
+	cache map[string]Derivation
 }
 
 // Derivation is the series of a metric.
@@ -40,9 +40,9 @@ type Derivation struct {
 	NotFinite bool
 }
 
-// Derive returns the series of a metric. Errors are those of Read and Count.
+// Derive returns the series of a metric. Errors are those of Read and Aggregate.
 func (d *Deriver) Derive(metric string) (out Derivation, err error) {
-	if out, known := d.done[metric]; known {
+	if out, known := d.cache[metric]; known {
 		return out, nil
 	}
 	if m := d.Spec.derivedNamed(metric); m != nil {
@@ -53,10 +53,10 @@ func (d *Deriver) Derive(metric string) (out Derivation, err error) {
 	if err != nil {
 		return Derivation{}, err
 	}
-	if d.done == nil {
-		d.done = map[string]Derivation{}
+	if d.cache == nil {
+		d.cache = map[string]Derivation{}
 	}
-	d.done[metric] = out
+	d.cache[metric] = out
 	return out, nil
 }
 
@@ -89,7 +89,7 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 	out.Points = slices.Grow(out.Points, points)
 	value := m.evaluator(d.Params)
 	var failed error
-	unused := align(inputs, d.Count == nil, func(p sweeps.Point, values []sweeps.Point) {
+	unused := alignSeries(inputs, d.Count == nil, func(p sweeps.Point, values []sweeps.Point) {
 		if failed == nil {
 			p.Metric = m.name
 			p.Value, failed = value(values)
@@ -116,11 +116,11 @@ func (m *derivedMetric) evaluator(params sweeps.Params) func([]sweeps.Point) (fl
 	env := map[string]any{}
 	for i, name := range m.params {
 		v, _ := params.Get(name)
-		env[variable(paramsGroup, i)] = toExpr(v, kindAny)
+		env[variableName(paramsGroup, i)] = toExpr(v, kindAny)
 	}
 	names := make([]string, len(m.inputs))
 	for i := range names {
-		names[i] = variable(metricsGroup, i)
+		names[i] = variableName(metricsGroup, i)
 	}
 	var machine vm.VM
 	return func(values []sweeps.Point) (float64, error) {
@@ -136,15 +136,15 @@ func (m *derivedMetric) evaluator(params sweeps.Params) func([]sweeps.Point) (fl
 		}
 		switch v.(type) {
 		case int, float64:
-			return asReal(v), nil
+			return exprResultToFloat(v), nil
 		}
 		return 0, cmp.Or(err, fmt.Errorf("it gives %s instead of a number", describeResult(v)))
 	}
 }
 
-// align calls emit with each point of a derived series, which has no value yet, and with the inputs' points for it. No input is empty.
+// alignSeries calls emit with each point of a derived series, which has no value yet, and with the inputs' points for it. No input is empty.
 // It returns the index of an input that has most of its values after the last such point, or -1.
-func align(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, values []sweeps.Point)) (unused int) {
+func alignSeries(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, values []sweeps.Point)) (unused int) {
 	curves := curvesAmong(inputs, running)
 	// Steps only count the values of a script that prints fractional epochs, so they differ between its metrics.
 	byEpoch := !slices.ContainsFunc(curves, func(i int) bool {
@@ -170,8 +170,8 @@ func align(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, valu
 			end = min(end, position(rest[i][len(rest[i])-1]))
 		}
 	}
-	fresh := make([]int, len(inputs)) // how many values of each input are newer than the last point
-	put := func() {
+	unusedValues := make([]int, len(inputs)) // how many values of each input are newer than the last point
+	emitLatest := func() {
 		p := latest[curves[0]]
 		for _, i := range curves {
 			if q := latest[i]; (byEpoch && q.Step < p.Step) || (!byEpoch && q.Step > p.Step) {
@@ -187,9 +187,9 @@ func align(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, valu
 		}
 		p.Anew = false
 		emit(p, latest)
-		clear(fresh)
+		clear(unusedValues)
 	}
-	here := make([]int, len(inputs)) // how many values each input has at a position
+	valuesAtPosition := make([]int, len(inputs)) // how many values each input has at a position
 	for {
 		at, more := 0.0, false
 		for _, i := range curves {
@@ -201,35 +201,35 @@ func align(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, valu
 			break
 		}
 		for _, i := range curves {
-			for here[i] = 0; here[i] < len(rest[i]) && cmp.Compare(position(rest[i][here[i]]), at) == 0; {
-				here[i]++
+			for valuesAtPosition[i] = 0; valuesAtPosition[i] < len(rest[i]) && cmp.Compare(position(rest[i][valuesAtPosition[i]]), at) == 0; {
+				valuesAtPosition[i]++
 			}
 		}
 		// Inputs that repeat a step equally often belong together in order. Otherwise the last value of each holds.
-		rounds := here[curves[0]]
-		if slices.ContainsFunc(curves, func(i int) bool { return here[i] != rounds }) {
+		rounds := valuesAtPosition[curves[0]]
+		if slices.ContainsFunc(curves, func(i int) bool { return valuesAtPosition[i] != rounds }) {
 			rounds = 1
 		}
 		for range rounds {
 			for _, i := range curves {
-				if n := here[i] / rounds; n > 0 {
+				if n := valuesAtPosition[i] / rounds; n > 0 {
 					latest[i], rest[i] = rest[i][n-1], rest[i][n:]
-					fresh[i] += n
+					unusedValues[i] += n
 				}
 			}
-			if !slices.ContainsFunc(curves, func(i int) bool { return fresh[i] == 0 }) {
-				put()
+			if !slices.ContainsFunc(curves, func(i int) bool { return unusedValues[i] == 0 }) {
+				emitLatest()
 			}
 		}
 	}
 	if running {
 		return -1
 	}
-	if slices.ContainsFunc(curves, func(i int) bool { return fresh[i] > 0 && latest[i].Result }) {
-		put()
+	if slices.ContainsFunc(curves, func(i int) bool { return unusedValues[i] > 0 && latest[i].Result }) {
+		emitLatest()
 	}
 	for _, i := range curves {
-		if fresh[i] > 2 && 2*fresh[i] > len(inputs[i]) {
+		if unusedValues[i] > 2 && 2*unusedValues[i] > len(inputs[i]) {
 			return i
 		}
 	}

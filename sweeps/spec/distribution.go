@@ -20,58 +20,58 @@ const (
 	exponentNote               = "%s: uses %s, where min/max specify base-e exponents. Use %s_values to specify limit values."
 )
 
-// A law is a distribution of real numbers, given by its inverse cumulative distribution function.
-type law struct {
+// A continuousDistribution is a distribution of real numbers, given by its inverse cumulative distribution function.
+type continuousDistribution struct {
 	keys    []string // the keys of a parameter with this distribution, apart from q
 	inverse func(p *param, x float64) float64
 }
 
 var (
-	bounded = []string{"min", "max"}
-	centred = []string{"mu", "sigma"}
+	boundKeys  = []string{"min", "max"}
+	normalKeys = []string{"mu", "sigma"}
 )
 
-// laws are the distributions of real numbers, as W&B's engine computes them.
-var laws = map[Distribution]law{
-	Uniform: {bounded, func(p *param, x float64) float64 {
+// continuousDistributions are the distributions of real numbers, as W&B's engine computes them.
+var continuousDistributions = map[Distribution]continuousDistribution{
+	Uniform: {boundKeys, func(p *param, x float64) float64 {
 		if math.IsInf(p.hi-p.lo, 0) {
 			return p.lo*(1-x) + p.hi*x
 		}
 		return p.lo + x*(p.hi-p.lo)
 	}},
-	"log_uniform": {bounded, func(p *param, x float64) float64 { return math.Exp(p.lo + x*(p.hi-p.lo)) }},
-	LogUniform:    {bounded, logUniform},
-	"inv_log_uniform": {bounded, func(p *param, x float64) float64 {
+	"log_uniform": {boundKeys, func(p *param, x float64) float64 { return math.Exp(p.lo + x*(p.hi-p.lo)) }},
+	LogUniform:    {boundKeys, logUniformQuantile},
+	"inv_log_uniform": {boundKeys, func(p *param, x float64) float64 {
 		return math.Exp(-(p.lo + (1-x)*(p.hi-p.lo)))
 	}},
-	"inv_log_uniform_values": {bounded, logUniform},
-	"normal":                 {centred, func(p *param, x float64) float64 { return p.mu + p.sigma*normal(x) }},
-	"log_normal":             {centred, func(p *param, x float64) float64 { return math.Exp(p.mu + p.sigma*normal(x)) }},
+	"inv_log_uniform_values": {boundKeys, logUniformQuantile},
+	"normal":                 {normalKeys, func(p *param, x float64) float64 { return p.mu + p.sigma*normalQuantile(x) }},
+	"log_normal":             {normalKeys, func(p *param, x float64) float64 { return math.Exp(p.mu + p.sigma*normalQuantile(x)) }},
 	"beta":                   {[]string{"a", "b"}, func(p *param, x float64) float64 { return mathext.InvRegIncBeta(p.a, p.b, x) }},
 }
 
-// roundable are the laws that have a q_ form in W&B.
-var roundable = []Distribution{Uniform, "log_uniform", LogUniform, "normal", "log_normal", "beta"}
+// quantizableDistributions are the continuous distributions that have a q_ form in W&B.
+var quantizableDistributions = []Distribution{Uniform, "log_uniform", LogUniform, "normal", "log_normal", "beta"}
 
-func logUniform(p *param, x float64) float64 {
+func logUniformQuantile(p *param, x float64) float64 {
 	lo, hi := math.Log(p.lo), math.Log(p.hi)
 	return math.Exp(lo + x*(hi-lo))
 }
 
-// normal is the inverse of the standard normal distribution function.
-func normal(x float64) float64 { return math.Sqrt2 * math.Erfinv(2*x-1) }
+// normalQuantile is the inverse of the standard normal distribution function.
+func normalQuantile(x float64) float64 { return math.Sqrt2 * math.Erfinv(2*x-1) }
 
-// lawOf returns the law of a distribution, and whether it is rounded.
-func lawOf(d Distribution) (l law, q, known bool) {
+// lookupContinuous returns the definition of a distribution, and whether it is rounded.
+func lookupContinuous(d Distribution) (l continuousDistribution, q, known bool) {
 	name, q := strings.CutPrefix(string(d), roundedPrefix)
-	l, known = laws[Distribution(name)]
-	return l, q, known && (!q || slices.Contains(roundable, Distribution(name)))
+	l, known = continuousDistributions[Distribution(name)]
+	return l, q, known && (!q || slices.Contains(quantizableDistributions, Distribution(name)))
 }
 
-// drawn returns the value of a law at x, within its bounds. Rounding to multiples of q may take it beyond them, as in
+// continuousQuantile returns the value of a continuous distribution at x, within its bounds. Rounding to multiples of q may take it beyond them, as in
 // W&B.
-func (p *param) drawn(x float64) any {
-	l, q, _ := lawOf(p.dist)
+func (p *param) continuousQuantile(x float64) any {
+	l, q, _ := lookupContinuous(p.dist)
 	v := l.inverse(p, x)
 	if q {
 		v = math.RoundToEven(v/p.q.f) * p.q.f
@@ -89,9 +89,9 @@ func (p *param) drawn(x float64) any {
 	return c
 }
 
-// decodeLaw decodes a parameter whose distribution is one of the laws beyond uniform and log_uniform_values.
-func (d *decoder) decodeLaw(p *param, dist Distribution, keys map[string]entry) {
-	l, q, _ := lawOf(dist)
+// decodeContinuous decodes a parameter whose distribution is one of the continuous distributions beyond uniform and log_uniform_values.
+func (d *decoder) decodeContinuous(p *param, dist Distribution, keys map[string]entry) {
+	l, q, _ := lookupContinuous(dist)
 	want := slices.Clone(l.keys)
 	if q {
 		want = append(want, "q")
@@ -110,7 +110,7 @@ func (d *decoder) decodeLaw(p *param, dist Distribution, keys map[string]entry) 
 			return
 		}
 		if ok {
-			if given[key], ok = d.number(e.value, key+" of parameter \""+p.name()+`"`); !ok {
+			if given[key], ok = d.decodeNumber(e.value, key+" of parameter \""+p.name()+`"`); !ok {
 				return
 			}
 		}
@@ -121,7 +121,7 @@ func (d *decoder) decodeLaw(p *param, dist Distribution, keys map[string]entry) 
 	p.q = given["q"]
 	name := p.name()
 	switch {
-	case slices.Equal(l.keys, bounded) && p.lo >= p.hi:
+	case slices.Equal(l.keys, boundKeys) && p.lo >= p.hi:
 		d.errorf(keys["min"].value, "%s: min %s is not less than max %s", name, given["min"].text, given["max"].text)
 		return
 	case strings.HasSuffix(string(dist), "_values") && p.lo <= 0:
@@ -140,34 +140,34 @@ func (d *decoder) decodeLaw(p *param, dist Distribution, keys map[string]entry) 
 	}
 	var texts []string
 	for _, key := range want {
-		texts = append(texts, key+" "+given[key].told())
+		texts = append(texts, key+" "+given[key].displayText())
 	}
 	p.boundsInFile = string(dist) + ", " + strings.Join(texts, ", ")
 }
 
-// weigh decodes the probabilities of listed values.
-func (d *decoder) weigh(p *param, e entry) {
+// decodeProbabilities decodes the probabilities of listed values.
+func (d *decoder) decodeProbabilities(p *param, e entry) {
 	name := p.name()
 	if p.dist != Categorical {
 		return // values was wrong, and has its own error
 	}
 	sum, ofValues := 0.0, 0.0
 	for i, n := range e.value.Content {
-		w, ok := d.number(n, "a probability of parameter \""+name+`"`)
+		w, ok := d.decodeNumber(n, "a probability of parameter \""+name+`"`)
 		if !ok {
 			return
 		}
 		sum += w.f
 		if i < len(p.values) {
 			ofValues = sum
-			p.cumulated = append(p.cumulated, sum)
+			p.cumulativeProbabilities = append(p.cumulativeProbabilities, sum)
 		}
 	}
 	switch {
 	case len(e.value.Content) == 0 || ofValues < min(sum, 1)-1e-5: // W&B then draws a value that does not exist, and fails
 		d.errorf(e.value, "parameter %q has %d values and %d probabilities; hint: specify one probability per value", name, len(p.values), len(e.value.Content))
-	case len(p.cumulated) < len(p.values):
-		d.warnf(e.value, "parameter %q has %d values and %d probabilities; values without a probability are never drawn, as in W&B", name, len(p.values), len(p.cumulated))
+	case len(p.cumulativeProbabilities) < len(p.values):
+		d.warnf(e.value, "parameter %q has %d values and %d probabilities; values without a probability are never drawn, as in W&B", name, len(p.values), len(p.cumulativeProbabilities))
 	case sum < 1-1e-5:
 		d.warnf(e.value, "the probabilities of parameter %q sum to %g, not to 1: its first value gets the rest, as in W&B", name, sum)
 	case sum > 1+1e-5:
@@ -176,8 +176,8 @@ func (d *decoder) weigh(p *param, e entry) {
 	p.dist = Weighted
 }
 
-// weighted returns the listed value at x.
-func (p *param) weighted(x float64) any {
-	i := slices.IndexFunc(p.cumulated, func(c float64) bool { return x < c })
+// weightedQuantile returns the listed value at x.
+func (p *param) weightedQuantile(x float64) any {
+	i := slices.IndexFunc(p.cumulativeProbabilities, func(c float64) bool { return x < c })
 	return p.values[max(i, 0)]
 }

@@ -92,8 +92,8 @@ parameters:
 	rows := propose(t, p, 40, func(p sweeps.Params) float64 {
 		return -math.Abs(asNumber(p["a"])-1) - math.Abs(math.Log2(asNumber(p["b"]))-7)
 	})
-	axes, space := p.spec.Space.axes()
-	if h := p.history(axes, space, rows, -1); len(h.Finished) != 40 {
+	axes, space := p.spec.Space.searchAxes()
+	if h := p.searchHistory(axes, space, rows, -1); len(h.Finished) != 40 {
 		t.Errorf("the search knows %d of its 40 results", len(h.Finished))
 	}
 	best := math.Inf(1)

@@ -36,9 +36,9 @@ func (f Draft) Propose() (file []byte, missing []string) {
 	for _, g := range f.Given {
 		name, value, _ := strings.Cut(g, "=")
 		name = strings.ReplaceAll(name, "-", "_")
-		one := inFlow(nil)
-		setEntry(one, "value", inFlow(nodeOf(value)))
-		chosen[name], names = onLine(one), append(names, name)
+		one := flowStyleCopy(nil)
+		setEntry(one, "value", flowStyleCopy(parseNode(value)))
+		chosen[name], names = marshalNode(one), append(names, name)
 	}
 	example := ""
 	for _, o := range options { // an option without a default, as a shell's script has it
@@ -46,20 +46,20 @@ func (f Draft) Propose() (file []byte, missing []string) {
 			example = o.Parameter
 		}
 	}
-	vary := likeliest(slices.DeleteFunc(slices.Clone(options), func(o command.Declared) bool { return chosen[o.Parameter] != "" }))
+	vary := bestOptionToVary(slices.DeleteFunc(slices.Clone(options), func(o command.Declared) bool { return chosen[o.Parameter] != "" }))
 	// A user who sets the very parameter that a sweep would vary wants to try that value.
-	isOneTrial := chosen[cmp.Or(likeliest(options), example)] != ""
+	isOneTrial := chosen[cmp.Or(bestOptionToVary(options), example)] != ""
 	if isOneTrial {
 		vary, example = "", ""
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "program: %s\nmethod: grid\n", inYAML(f.Program))
+	fmt.Fprintf(&b, "program: %s\nmethod: grid\n", yamlString(f.Program))
 	if i := slices.IndexFunc(options, func(o command.Declared) bool { return strings.Contains(o.Parameter, "sched") }); i >= 0 {
 		fmt.Fprintf(&b, "# For a larger search, use `method: bayes` with `early_terminate: {type: asha, guard: true}`.\n"+
 			"# `method: asha` cannot continue a schedule that depends on the total length; see %s.\n", options[i].Parameter)
 	}
 	if f.Trains != "" {
-		fmt.Fprintf(&b, "command: ['${env}', '${interpreter}', '${program}', %s, '${args}']\n", inYAML(f.Trains))
+		fmt.Fprintf(&b, "command: ['${env}', '${interpreter}', '${program}', %s, '${args}']\n", yamlString(f.Trains))
 	}
 	if r := f.Result; r.Name != "" {
 		fmt.Fprintf(&b, "metric: {name: %s, goal: %s}  # printed without a name, on line %d\nmetrics: [{name: %[1]s, pattern: %[4]s}]\n", r.Name, r.Goal, r.Line, sweeps.Quoted(r.Pattern))
@@ -67,19 +67,19 @@ func (f Draft) Propose() (file []byte, missing []string) {
 		b.WriteString("metric:  # chosen from what the first trial prints, or specify it: {name: val_loss, goal: minimize}\nmetrics: all\n")
 	}
 	if f.Modules != "" {
-		fmt.Fprintf(&b, "env: {PYTHONPATH: %s}  # the directory of the script's modules\n", inYAML(f.Modules))
+		fmt.Fprintf(&b, "env: {PYTHONPATH: %s}  # the directory of the script's modules\n", yamlString(f.Modules))
 	}
 	f.writePaths(&b)
-	if !isOneTrial && triesDefaults(options, vary) {
+	if !isOneTrial && gridIncludesDefaults(options, vary) {
 		b.WriteString("baseline: defaults  # runs first; the summary compares the best trial with it\n")
 	}
 	b.WriteString("parameters:\n")
 	more := ""
 	for _, o := range options {
-		kind, usual := cmp.Or(inOneLine(o.Type), "string"), cmp.Or(inOneLine(o.Default), "none")
+		kind, usual := cmp.Or(collapseWhitespace(o.Type), "string"), cmp.Or(collapseWhitespace(o.Default), "none")
 		if o.Switch != nil {
 			kind = "true or false"
-		} else if choices := inOneLine(o.Choices); choices != "" {
+		} else if choices := collapseWhitespace(o.Choices); choices != "" {
 			kind = choices
 		}
 		names = slices.DeleteFunc(names, func(name string) bool { return name == o.Parameter })
@@ -125,7 +125,7 @@ func (f Draft) Propose() (file []byte, missing []string) {
 // writePaths writes the keys settings and outputs.
 func (f Draft) writePaths(b *strings.Builder) {
 	if f.Config != "" && !absolutePath().MatchString(f.Config) {
-		fmt.Fprintf(b, "settings: %s  # each trial finds its parameters in this file\n", inYAML(f.Config))
+		fmt.Fprintf(b, "settings: %s  # each trial finds its parameters in this file\n", yamlString(f.Config))
 	}
 	if len(f.Saved) > 0 {
 		if !slices.ContainsFunc(f.Saved, func(saved command.SavedPath) bool { return saved.Doubt == "" }) {
@@ -135,44 +135,44 @@ func (f Draft) writePaths(b *strings.Builder) {
 	}
 	for _, saved := range f.Saved {
 		if saved.Doubt == "" {
-			fmt.Fprintf(b, "  - %s\n", inYAML(saved.Pattern))
+			fmt.Fprintf(b, "  - %s\n", yamlString(saved.Pattern))
 		} else {
-			fmt.Fprintf(b, "  # - %s  # %s\n", inYAML(saved.Pattern), saved.Doubt)
+			fmt.Fprintf(b, "  # - %s  # %s\n", yamlString(saved.Pattern), saved.Doubt)
 		}
 	}
 }
 
-// triesDefaults reports whether the proposed grid has the script's defaults, so that a baseline adds no trial.
-func triesDefaults(options []command.Declared, vary string) bool {
+// gridIncludesDefaults reports whether the proposed grid has the script's defaults, so that a baseline adds no trial.
+func gridIncludesDefaults(options []command.Declared, vary string) bool {
 	isDefault := func(o command.Declared) func(string) bool {
-		return func(value string) bool { return sameNode(nodeOf(value), nodeOf(o.Value())) }
+		return func(value string) bool { return sameNode(parseNode(value), parseNode(o.Value())) }
 	}
 	return vary != "" && !slices.ContainsFunc(options, func(o command.Declared) bool {
 		return o.Parameter == vary && (o.Value() == "" || !slices.ContainsFunc(o.Tries(), isDefault(o)))
 	})
 }
 
-func inYAML(text string) string {
-	return onLine(&yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: text})
+func yamlString(text string) string {
+	return marshalNode(&yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: text})
 }
 
-func inOneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+func collapseWhitespace(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// likeliest returns the name of the option that a first sweep most likely varies; empty for none. A second option is often one that the
+// bestOptionToVary returns the name of the option that a first sweep most likely varies; empty for none. A second option is often one that the
 // script ignores with its defaults, such as lora_dropout without LoRA.
-func likeliest(options []command.Declared) string {
+func bestOptionToVary(options []command.Declared) string {
 	promising := slices.DeleteFunc(slices.Clone(options), func(o command.Declared) bool { return o.Promise() < 0 })
 	if len(promising) == 0 {
-		return guess(options)
+		return fallbackOptionToVary(options)
 	}
 	return slices.MinFunc(promising, func(a, b command.Declared) int { // lr comes before min_lr
 		return cmp.Or(cmp.Compare(a.Promise(), b.Promise()), cmp.Compare(a.Words(), b.Words()))
 	}).Parameter
 }
 
-// guess returns one option to vary if no name is promising; empty for none. It prefers a number. Among many options, those with choices
+// fallbackOptionToVary returns one option to vary if no name is promising; empty for none. It prefers a number. Among many options, those with choices
 // mostly select a tool or a mode, and the user knows better.
-func guess(options []command.Declared) string {
+func fallbackOptionToVary(options []command.Declared) string {
 	const few = 8
 	i := slices.IndexFunc(options, func(o command.Declared) bool { return o.Varies() && o.Choices == "" })
 	if i < 0 && len(options) <= few {

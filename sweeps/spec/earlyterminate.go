@@ -27,18 +27,18 @@ var stopKeys = map[string][]string{
 
 var stopTypes = []string{"hyperband", "asha", "median", "threshold", "plateau"}
 
-// earlyTerminate decodes the rule of early stopping. A key that the rule does not have is a
+// decodeEarlyTerminate decodes the rule of early stopping. A key that the rule does not have is a
 // warning, as in W&B, and so is a hyperband that cannot be applied.
-func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
+func (d *decoder) decodeEarlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 	if n.Kind != yaml.MappingNode {
-		d.unstoppedf(n, "early_terminate must be a mapping with a type, as in early_terminate: {type: hyperband, min_iter: 3}, not %s", describe(n))
+		d.warnNoEarlyStopf(n, "early_terminate must be a mapping with a type, as in early_terminate: {type: hyperband, min_iter: 3}, not %s", describeNode(n))
 		return nil
 	}
 	if o.Name == "" {
-		d.unstoppedf(n, "early_terminate needs an objective; hint: add metric: {name: loss, goal: minimize}")
+		d.warnNoEarlyStopf(n, "early_terminate needs an objective; hint: add metric: {name: loss, goal: minimize}")
 		return nil
 	}
-	entries, ok := d.entries(n, "early_terminate")
+	entries, ok := d.decodeMapping(n, "early_terminate")
 	if !ok {
 		return nil
 	}
@@ -50,16 +50,16 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 	}
 	kind := given["type"]
 	if kind == nil {
-		d.unstoppedf(n, "early_terminate has no type; hint: use one of %s", strings.Join(stopTypes, ", "))
+		d.warnNoEarlyStopf(n, "early_terminate has no type; hint: use one of %s", strings.Join(stopTypes, ", "))
 		return nil
 	}
-	name, ok := d.text(kind, "type")
+	name, ok := d.decodeString(kind, "type")
 	if !ok {
 		return nil
 	}
 	keys := stopKeys[name]
 	if keys == nil {
-		d.unstoppedf(kind, "unknown type %q of early_terminate; hint: use one of %s", shorten(name), strings.Join(stopTypes, ", "))
+		d.warnNoEarlyStopf(kind, "unknown type %q of early_terminate; hint: use one of %s", shorten(name), strings.Join(stopTypes, ", "))
 		return nil
 	}
 	for _, e := range entries {
@@ -67,69 +67,69 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 			d.warnf(e.at, "%s has no effect with early_terminate of type %s; hint: the keys of this type are %s", e.key, name, strings.Join(keys, ", "))
 		}
 	}
-	whole := func(key string, unless int64) int {
+	intOr := func(key string, fallback int64) int {
 		if given[key] == nil {
-			return int(unless)
+			return int(fallback)
 		}
-		v, _ := d.whole(given[key], "early_terminate."+key, 1, math.MaxInt32)
+		v, _ := d.decodeInt(given[key], "early_terminate."+key, 1, math.MaxInt32)
 		return int(v)
 	}
-	real := func(key string, unless float64) float64 {
+	floatOr := func(key string, fallback float64) float64 {
 		if given[key] == nil {
-			return unless
+			return fallback
 		}
-		v, _ := d.number(given[key], "early_terminate."+key)
+		v, _ := d.decodeNumber(given[key], "early_terminate."+key)
 		return v.f
 	}
-	guard := given["guard"] != nil && slices.Contains(keys, "guard") && d.boolean(given["guard"], "early_terminate.guard")
+	guard := given["guard"] != nil && slices.Contains(keys, "guard") && d.decodeBool(given["guard"], "early_terminate.guard")
 	switch name {
 	case "median":
-		return search.Median{MinIter: whole("min_iter", 1), MinTrials: whole("min_trials", 5), Guard: guard}
+		return search.Median{MinIter: intOr("min_iter", 1), MinTrials: intOr("min_trials", 5), Guard: guard}
 	case "threshold":
 		if given["value"] == nil {
 			d.errorf(n, "early_terminate of type threshold has no value; hint: add the worst %s at which a trial may continue, as in value: 0.5", o.Name)
 		}
-		limit := real("value", 0)
+		limit := floatOr("value", 0)
 		if o.Goal == sweeps.Maximize {
 			limit = -limit
 		}
-		return search.Threshold{Limit: limit, MinIter: whole("min_iter", 1)}
+		return search.Threshold{Limit: limit, MinIter: intOr("min_iter", 1)}
 	case "plateau":
-		return search.Plateau{Patience: whole("patience", 10), MinDelta: real("min_delta", 0)}
+		return search.Plateau{Patience: intOr("patience", 10), MinDelta: floatOr("min_delta", 0)}
 	}
 	mistakes := len(d.errs)
-	h := search.Hyperband{Eta: real("eta", 3), Strict: true, Guard: guard}
+	h := search.Hyperband{Eta: floatOr("eta", 3), Strict: true, Guard: guard}
 	if h.Eta <= 1 {
 		d.errorf(given["eta"], "early_terminate.eta must be greater than 1, not %g", h.Eta)
 	}
 	switch {
 	case name == "asha":
 		h.ASHA = true
-		h.MinIter = whole("min_iter", 1)
+		h.MinIter = intOr("min_iter", 1)
 	case given["max_iter"] != nil && (given["s"] != nil || given["min_iter"] == nil): // without s, min_iter sets the bands
-		h.MaxIter = whole("max_iter", 0)
+		h.MaxIter = intOr("max_iter", 0)
 		if given["s"] == nil {
-			d.unstoppedf(given["max_iter"], "early_terminate has max_iter without s; hint: add the number of brackets, as in s: 2, or use min_iter")
+			d.warnNoEarlyStopf(given["max_iter"], "early_terminate has max_iter without s; hint: add the number of brackets, as in s: 2, or use min_iter")
 			return nil
 		}
-		h.S = whole("s", 1)
+		h.S = intOr("s", 1)
 	case given["min_iter"] != nil:
-		h.MinIter = whole("min_iter", 1)
+		h.MinIter = intOr("min_iter", 1)
 	default:
-		d.unstoppedf(n, "early_terminate of type hyperband has neither min_iter nor max_iter; hint: add the first iteration at which trials are compared, as in min_iter: 3")
+		d.warnNoEarlyStopf(n, "early_terminate of type hyperband has neither min_iter nor max_iter; hint: add the first iteration at which trials are compared, as in min_iter: 3")
 		return nil
 	}
 	if name == "hyperband" && given["strict"] != nil {
-		h.Strict = d.boolean(given["strict"], "early_terminate.strict")
+		h.Strict = d.decodeBool(given["strict"], "early_terminate.strict")
 	}
 	if len(d.errs) > mistakes {
 		if name == "hyperband" {
-			d.downgrade(mistakes, unstopped)
+			d.downgradeToWarnings(mistakes, noEarlyStopPrefix)
 		}
 		return nil
 	}
 	if len(h.Bands()) == 0 {
-		d.unstoppedf(n, "early_terminate never compares trials: max_iter %d divided by eta is less than 1; hint: use a larger max_iter", h.MaxIter)
+		d.warnNoEarlyStopf(n, "early_terminate never compares trials: max_iter %d divided by eta is less than 1; hint: use a larger max_iter", h.MaxIter)
 		return nil
 	}
 	return h
@@ -138,7 +138,7 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 // Entrant describes a trial to a pruner. Added seeds are never stopped, because the mean of the surviving ones would be biased. A
 // configuration that the user has selected for more training does not compete again, but rules on its own curve still apply.
 func (s *Spec) Entrant(index int64, params sweeps.Params, origin sweeps.OriginKind) search.Entrant {
-	e := search.Entrant{Lengths: search.Lengths(params), Exempt: s.IsBaseline(params) || origin.AddsSeed(), Problem: s.problemOf(params)}
+	e := search.Entrant{Lengths: search.Lengths(params), Exempt: s.IsBaseline(params) || origin.AddsSeed(), Problem: s.problemKey(params)}
 	switch s.EarlyStop.(type) {
 	case search.Hyperband, search.Median:
 		e.Exempt = e.Exempt || origin.Extends()
@@ -163,8 +163,8 @@ func (s *Spec) Criteria() (c search.Criteria) {
 	return c
 }
 
-// problemOf identifies a trial's values of the parameters with role: separate or compare. An inferred role must not change which trials stop.
-func (s *Spec) problemOf(params sweeps.Params) string {
+// problemKey identifies a trial's values of the parameters with role: separate or compare. An inferred role must not change which trials stop.
+func (s *Spec) problemKey(params sweeps.Params) string {
 	if s.Space == nil {
 		return ""
 	}
@@ -203,8 +203,8 @@ func HasGuard(rule EarlyStop) bool {
 	return h.Guard || m.Guard
 }
 
-// warnOfSeeds warns of a rule that compares the seeds of repeat one by one.
-func (d *decoder) warnOfSeeds(s *Spec, n *yaml.Node) {
+// warnOfSeedBias warns of a rule that compares the seeds of repeat one by one.
+func (d *decoder) warnOfSeedBias(s *Spec, n *yaml.Node) {
 	switch s.EarlyStop.(type) {
 	case search.Hyperband, search.Median:
 		if s.Repeat > 1 && !HasGuard(s.EarlyStop) {
@@ -213,20 +213,20 @@ func (d *decoder) warnOfSeeds(s *Spec, n *yaml.Node) {
 	}
 }
 
-const unstopped = "no trial is stopped early: "
+const noEarlyStopPrefix = "no trial is stopped early: "
 
-// unstoppedf warns of a rule that cannot be applied. The sweep runs without it, as in W&B.
-func (d *decoder) unstoppedf(n *yaml.Node, format string, args ...any) {
-	d.warnf(n, unstopped+format, args...)
+// warnNoEarlyStopf warns of a rule that cannot be applied. The sweep runs without it, as in W&B.
+func (d *decoder) warnNoEarlyStopf(n *yaml.Node, format string, args ...any) {
+	d.warnf(n, noEarlyStopPrefix+format, args...)
 }
 
 // ParseEarlyStop reads a rule of early stopping that is applied to existing results. source is the value of
 // early_terminate, or a sweep file that has one. A rule that cannot be applied is an error here.
 func ParseEarlyStop(source []byte, file string, o sweeps.Objective) (EarlyStop, error) {
 	d := &decoder{file: file}
-	n := d.document(source)
+	n := d.parseDocument(source)
 	if n != nil && n.Kind == yaml.MappingNode {
-		entries, _ := d.entries(n, "early_terminate")
+		entries, _ := d.decodeMapping(n, "early_terminate")
 		if rule := valueOf(entries, "early_terminate"); rule != nil {
 			n = rule
 		} else if valueOf(entries, "parameters") != nil {
@@ -236,10 +236,10 @@ func ParseEarlyStop(source []byte, file string, o sweeps.Objective) (EarlyStop, 
 	}
 	var rule EarlyStop
 	if n != nil {
-		rule = d.earlyTerminate(n, o)
+		rule = d.decodeEarlyTerminate(n, o)
 	}
 	if rule == nil && len(d.errs) == 0 {
-		d.errs = d.warned
+		d.errs = d.warnings
 	}
 	if len(d.errs) > 0 {
 		return nil, FileErrors(d.errs)

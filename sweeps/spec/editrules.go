@@ -29,7 +29,7 @@ func (c Change) Has(key string) bool { return slices.Contains(c.Keys, key) }
 // Compare decides what another version of a sweep's file means for the sweep. before is the current version.
 func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 	var c Change
-	a, b := topLevel(before.source), topLevel(after.source)
+	a, b := topLevelValues(before.source), topLevelValues(after.source)
 	for _, key := range keyNames {
 		if !sameNode(a[key], b[key]) {
 			c.Keys = append(c.Keys, key)
@@ -38,75 +38,75 @@ func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 	refuse := func(key, format string, args ...any) {
 		c.Impossible = append(c.Impossible, after.ErrorAt(key, format, args...))
 	}
-	var trials, reasons []string
+	var trialKeys, reasons []string
 	for _, key := range c.Keys {
 		const remedy = "revert the change, or run the file as a new sweep"
 		edit := keyNamed(key).edit
-		points := edit == replans && !sameNode(before.pointsIn(a, key), after.pointsIn(b, key))
+		changesPoints := edit == replans && !sameNode(before.configurationPartOfKey(a, key), after.configurationPartOfKey(b, key))
 		if key == "repeat" {
-			points = before.Method == Grid && after.Method == Grid // other methods number their draws by it
+			changesPoints = before.Method == Grid && after.Method == Grid // other methods number their draws by it
 		}
-		keepsConfigurations := edit == replans && !points && key != "repeat"
-		setting := edit == editable || keepsConfigurations
-		if !setting && (key != "repeat" || !points || after.Repeat < before.Repeat) {
-			trials = append(trials, key)
+		keepsConfigurations := edit == replans && !changesPoints && key != "repeat"
+		isSetting := edit == editable || keepsConfigurations
+		if !isSetting && (key != "repeat" || !changesPoints || after.Repeat < before.Repeat) {
+			trialKeys = append(trialKeys, key)
 		}
-		judges := key == "metric" || key == "metric_constraints" || key == "constraints"
-		affectsTarget := judges && (before.Target != nil || after.Target != nil)
-		reshapes := key == "run_cap" || key == "patience" || points || affectsTarget
-		c.Reshapes = c.Reshapes || reshapes
+		affectsRanking := key == "metric" || key == "metric_constraints" || key == "constraints"
+		affectsTarget := affectsRanking && (before.Target != nil || after.Target != nil)
+		changesTrials := key == "run_cap" || key == "patience" || changesPoints || affectsTarget
+		c.Reshapes = c.Reshapes || changesTrials
 		hasFixedStart := after.DefineByRun || (after.Method != Grid && !after.Method.Searches())
 		why := ""
 		switch {
-		case !setting && !points && edit != editOnly:
+		case !isSetting && !changesPoints && edit != editOnly:
 			refuse(key, "%s cannot change after the sweep was submitted; hint: %s", key, remedy)
 			continue
-		case points && after.Unique:
+		case changesPoints && after.Unique:
 			why = "with unique: true, it determines the order of all configurations"
 		case (key == "include" || key == "baseline") && hasFixedStart && sw.Dispatched > 0:
 			why = fmt.Sprintf("method %s starts with these configurations, and the sweep has already started", after.Method)
-		case key == "parameters" && !after.enumerates() && sw.Dispatched > 0 && before.Repeat == after.Repeat && before.PlannedTrials() != after.PlannedTrials():
+		case key == "parameters" && !after.enumeratesGrid() && sw.Dispatched > 0 && before.Repeat == after.Repeat && before.PlannedTrials() != after.PlannedTrials():
 			why = "the number of averaged values decides which trials form a configuration"
-		case reshapes && after.Continue != "":
+		case changesTrials && after.Continue != "":
 			why = "the sweep's trials continue each other"
 		case key == "metric" && before.Objective != after.Objective, (key == "metric" || key == "metrics") && !before.sameCriteria(after):
-			why = before.judged(sw.Counts.Finished)
+			why = before.describeObjectiveUse(sw.Counts.Finished)
 		}
 		if why == "" {
 			continue
 		}
 		refuse(key, "%s cannot change, because %s; hint: %s", key, why, remedy)
-		if setting {
+		if isSetting {
 			reasons = append(reasons, fmt.Sprintf("%s, which cannot change, because %s", key, why))
 		}
 	}
-	if a, b := before.Budget, after.Budget; a != nil && b != nil && !slices.EqualFunc(a.Rungs, b.Rungs, same) {
+	if a, b := before.Budget, after.Budget; a != nil && b != nil && !slices.EqualFunc(a.Rungs, b.Rungs, identicalValues) {
 		refuse("parameters", "the values of %s cannot change, because method %s compares trials at these values", a.Parameter, after.Method)
 	}
 	for _, p := range before.Space.params {
-		if gone := p.couples == nil && !slices.Contains(after.Space.names(), p.name()); gone && sw.Dispatched > 0 {
+		if isRemoved := p.zipMembers == nil && !slices.Contains(after.Space.names(), p.name()); isRemoved && sw.Dispatched > 0 {
 			refuse("parameters", "parameter %s cannot be removed, because trials have already used it; hint: fix it to one value, as in %s: {value: 1}", p.name(), p.path[len(p.path)-1])
 		}
 	}
-	if len(trials) > 0 {
-		reasons = slices.Insert(reasons, 0, strings.Join(trials, ", ")+", which changes the trials")
+	if len(trialKeys) > 0 {
+		reasons = slices.Insert(reasons, 0, strings.Join(trialKeys, ", ")+", which changes the trials")
 	}
 	c.Another = strings.Join(reasons, "; and in ")
-	inOrder(c.Impossible)
+	sortByPosition(c.Impossible)
 	return c
 }
 
-// pointsIn returns what a top-level key says about the points of the sweep: constraints other than metric constraints, which
+// configurationPartOfKey returns what a top-level key says about the points of the sweep: constraints other than metric constraints, which
 // may change at any time.
-func (s *Spec) pointsIn(keys map[string]*yaml.Node, key string) *yaml.Node {
+func (s *Spec) configurationPartOfKey(keys map[string]*yaml.Node, key string) *yaml.Node {
 	n := keys[key]
 	if key == "parameters" && (s.Method == Grid || s.Trainer == Imported) {
 		return withoutRoles(n)
 	}
-	if key != "constraints" || n == nil || len(s.limited) == 0 {
+	if key != "constraints" || n == nil || len(s.metricConstraintSources) == 0 {
 		return n
 	}
-	items := slices.DeleteFunc(itemsOf(n), func(n *yaml.Node) bool { return slices.Contains(s.limited, strings.TrimSpace(n.Value)) })
+	items := slices.DeleteFunc(itemsOf(n), func(n *yaml.Node) bool { return slices.Contains(s.metricConstraintSources, strings.TrimSpace(n.Value)) })
 	if len(items) == 0 {
 		return nil
 	}
@@ -123,12 +123,12 @@ func (s *Spec) sameCriteria(after *Spec) bool {
 	if s.EarlyStop != nil || s.Method.Promotes() {
 		used = append(used, s.Criteria().Metrics()...)
 	}
-	return slices.Equal(s.Front(), after.Front()) && maps.Equal(s.formulas(used...), after.formulas(used...))
+	return slices.Equal(s.Front(), after.Front()) && maps.Equal(s.metricExpressions(used...), after.metricExpressions(used...))
 }
 
-// judged says what has used the sweep's objective, so that another one would contradict its decisions. It is empty if
+// describeObjectiveUse says what has used the sweep's objective, so that another one would contradict its decisions. It is empty if
 // nothing has. Both a search and early stopping need finished trials, and a trial that was stopped early is finished.
-func (s *Spec) judged(finished int64) string {
+func (s *Spec) describeObjectiveUse(finished int64) string {
 	switch {
 	case finished == 0:
 		return ""

@@ -53,6 +53,6 @@ func (d *decoder) toUTF8(source []byte) (text string, ok bool) {
 	if wrong[0] >= 0xa0 {
 		latin = fmt.Sprintf(", which is %c in Latin-1", rune(wrong[0]))
 	}
-	d.errorAt(place{line, column}, "the file is not valid UTF-8: it has the byte 0x%X here%s; hint: save it as UTF-8", wrong[0], latin)
+	d.errorAt(position{line, column}, "the file is not valid UTF-8: it has the byte 0x%X here%s; hint: save it as UTF-8", wrong[0], latin)
 	return "", false
 }

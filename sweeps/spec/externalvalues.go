@@ -24,13 +24,13 @@ func Expand(source []byte, file string, list func(pattern string) ([]string, err
 	if !strings.Contains(text, "glob:") && !strings.Contains(text, ".csv") && !strings.Contains(text, ".tsv") {
 		return source, warnings, nil
 	}
-	keys := topLevel(source)
+	keys := topLevelValues(source)
 	given := keys["parameters"]
 	if given == nil {
 		return source, warnings, nil
 	}
 	fail := func(format string, args ...any) ([]byte, FileErrors, error) {
-		return nil, nil, FileErrors{newFileError(file, placeOf(given), format, args...)}
+		return nil, nil, FileErrors{newFileError(file, positionOf(given), format, args...)}
 	}
 	if given.Kind == yaml.ScalarNode && slices.Contains([]string{".csv", ".tsv"}, strings.ToLower(path.Ext(given.Value))) {
 		if keys["zip"] != nil {
@@ -49,35 +49,35 @@ func Expand(source []byte, file string, list func(pattern string) ([]string, err
 			return fail("parameters: %s: %v", given.Value, err)
 		}
 		for _, w := range append(t.Warnings, t.StringsAmongNumbers()...) {
-			warnings = append(warnings, newFileError(file, placeOf(given), "%s: %s", given.Value, w))
+			warnings = append(warnings, newFileError(file, positionOf(given), "%s: %s", given.Value, w))
 		}
-		source = withKey(source, "parameters", onLine(columns))
+		source = withKey(source, "parameters", marshalNode(columns))
 		if len(names.Content) > 1 {
-			source = withKey(source, "zip", onLine(names))
+			source = withKey(source, "zip", marshalNode(names))
 		}
 		return source, warnings, nil
 	}
-	all := inFlow(given)
-	found, err := globs(all, list)
+	all := flowStyleCopy(given)
+	found, err := expandGlobs(all, list)
 	if err != nil {
 		return fail("parameters: %v", err)
 	}
 	if found {
-		source = withKey(source, "parameters", onLine(all))
+		source = withKey(source, "parameters", marshalNode(all))
 	}
 	return source, warnings, nil
 }
 
-// globs replaces the patterns in a group of parameters by lists of files. It reports whether there were any.
-func globs(group *yaml.Node, list func(string) ([]string, error)) (found bool, err error) {
+// expandGlobs replaces the patterns in a group of parameters by lists of files. It reports whether there were any.
+func expandGlobs(group *yaml.Node, list func(string) ([]string, error)) (found bool, err error) {
 	for i := 1; i < len(group.Content) && err == nil; i += 2 {
 		p := group.Content[i]
-		if inner := entryOf(p, "parameters"); inner != nil && inner.Kind == yaml.MappingNode {
-			within, innerErr := globs(inner, list)
+		if inner := mappingValue(p, "parameters"); inner != nil && inner.Kind == yaml.MappingNode {
+			within, innerErr := expandGlobs(inner, list)
 			found, err = found || within, innerErr
 			continue
 		}
-		pattern := entryOf(p, "glob")
+		pattern := mappingValue(p, "glob")
 		if pattern == nil || pattern.Kind != yaml.ScalarNode {
 			continue
 		}
@@ -96,7 +96,7 @@ func globs(group *yaml.Node, list func(string) ([]string, error)) (found bool, e
 // tableParameters converts the columns of a table to parameters, and also returns their names. A parameter is absent from the trials
 // of the rows in which its cell is empty.
 func tableParameters(t *csvtable.Table) (columns, names *yaml.Node, err error) {
-	columns, names = inFlow(nil), &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
+	columns, names = flowStyleCopy(nil), &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
 	for i, name := range t.Names {
 		if name == "" || !slices.ContainsFunc(t.Rows, func(row []string) bool { return row[i] != "" }) { // a column without a name numbers the rows
 			continue
@@ -106,7 +106,7 @@ func tableParameters(t *csvtable.Table) (columns, names *yaml.Node, err error) {
 		for _, row := range t.Rows {
 			value := &yaml.Node{Kind: yaml.ScalarNode, Tag: absentTag, Style: yaml.TaggedStyle | yaml.DoubleQuotedStyle}
 			if row[i] != "" {
-				value = inFlow(nodeOf(row[i]))
+				value = flowStyleCopy(parseNode(row[i]))
 			}
 			values.Content = append(values.Content, value)
 		}

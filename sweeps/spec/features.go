@@ -33,8 +33,8 @@ var macroFeatures = []struct {
 	{sweeps.FeatureNestedIfResume, lazyregexp.New(`\$\{if_resume:[^{}]*\$\{[^{}]*\}`)},
 }
 
-// needs are the features that a sweep file needs.
-type needs struct{ coordinator, worker []sweeps.Feature }
+// requiredFeatures are the features that a sweep file needs.
+type requiredFeatures struct{ coordinator, worker []sweeps.Feature }
 
 func addFeature(list *[]sweeps.Feature, f sweeps.Feature) {
 	if f != anyVersion && !slices.Contains(*list, f) {
@@ -43,11 +43,13 @@ func addFeature(list *[]sweeps.Feature, f sweeps.Feature) {
 }
 
 // CoordinatorFeatures returns the features that a coordinator needs to run the sweep as written.
-func (s *Spec) CoordinatorFeatures() []sweeps.Feature { return slices.Clip(s.needs.coordinator) }
+func (s *Spec) CoordinatorFeatures() []sweeps.Feature {
+	return slices.Clip(s.requiredFeatures.coordinator)
+}
 
 // Features returns the features that the sweep needs from the coordinator and from workers.
 func (s *Spec) Features() []sweeps.Feature {
-	return slices.Concat(s.needs.coordinator, sweeps.Missing(s.needs.worker, s.needs.coordinator))
+	return slices.Concat(s.requiredFeatures.coordinator, sweeps.Missing(s.requiredFeatures.worker, s.requiredFeatures.coordinator))
 }
 
 // NewSweepFeatures returns the features that a new sweep of this file records. Besides those that it needs, they select rules that have changed.
@@ -65,8 +67,8 @@ func (s *Spec) NewSweepFeatures() []sweeps.Feature {
 	return list
 }
 
-// findNeeds returns the features that a decoded file needs. given returns the value of a key that has an effect.
-func (s *Spec) findNeeds(given keyLookup) (n needs) {
+// findRequiredFeatures returns the features that a decoded file needs. given returns the value of a key that has an effect.
+func (s *Spec) findRequiredFeatures(given keyLookup) (n requiredFeatures) {
 	for _, k := range fileKeys {
 		if value, ok := given(k.name); ok && !isOff(value) {
 			addFeature(&n.coordinator, k.coordinator)
@@ -82,7 +84,7 @@ func (s *Spec) findNeeds(given keyLookup) (n needs) {
 		addFeature(&n.coordinator, sweeps.FeatureResourceExprs)
 		addFeature(&n.worker, sweeps.FeatureTasks)
 	}
-	if len(s.derived) > 0 {
+	if len(s.derivedMetrics) > 0 {
 		addFeature(&n.coordinator, sweeps.FeatureDerived)
 		addFeature(&n.worker, sweeps.FeatureTasks)
 		if s.Retention.Best > 0 && s.IsDerived(s.Objective.Name) {
@@ -101,9 +103,9 @@ func (s *Spec) findNeeds(given keyLookup) (n needs) {
 }
 
 // addMacros adds the features of the macros in the command and in the values of the file.
-func (n *needs) addMacros(s *Spec, given keyLookup) {
+func (n *requiredFeatures) addMacros(s *Spec, given keyLookup) {
 	for _, word := range s.Command {
-		for _, f := range macrosIn(word, s.hasParameter) {
+		for _, f := range macroFeaturesIn(word, s.hasParameter) {
 			addFeature(&n.worker, f)
 			if strings.HasPrefix(word, "${") && strings.HasSuffix(word, "}") { // a coordinator drops a word that is an unknown macro
 				addFeature(&n.coordinator, f)
@@ -113,14 +115,14 @@ func (n *needs) addMacros(s *Spec, given keyLookup) {
 	seen := map[*yaml.Node]bool{} // aliases can make the tree exponentially large
 	var visit func(*yaml.Node)
 	visit = func(value *yaml.Node) {
-		value = resolve(value)
+		value = resolveAlias(value)
 		if len(value.Content) > 0 {
 			if seen[value] {
 				return
 			}
 			seen[value] = true
 		}
-		for _, f := range macrosIn(value.Value, func(string) bool { return false }) {
+		for _, f := range macroFeaturesIn(value.Value, func(string) bool { return false }) {
 			addFeature(&n.worker, f)
 		}
 		for _, child := range value.Content {
@@ -134,8 +136,8 @@ func (n *needs) addMacros(s *Spec, given keyLookup) {
 	}
 }
 
-// macrosIn returns the features of the macros in a text. A parameter takes precedence over a macro of the same name.
-func macrosIn(text string, isParameter func(string) bool) (list []sweeps.Feature) {
+// macroFeaturesIn returns the features of the macros in a text. A parameter takes precedence over a macro of the same name.
+func macroFeaturesIn(text string, isParameter func(string) bool) (list []sweeps.Feature) {
 	if !strings.Contains(text, "${") {
 		return nil
 	}
@@ -149,11 +151,11 @@ func macrosIn(text string, isParameter func(string) bool) (list []sweeps.Feature
 
 // isOff reports whether a value is false or an empty list, so that ignoring its key changes nothing.
 func isOff(n *yaml.Node) bool {
-	n = resolve(n)
+	n = resolveAlias(n)
 	if n.Kind != yaml.ScalarNode {
 		return n.Kind == yaml.SequenceNode && len(n.Content) == 0
 	}
-	v, err := scalar(n)
+	v, err := parseScalar(n)
 	return err == nil && v == any(false)
 }
 
@@ -165,7 +167,7 @@ func guardOf(n *yaml.Node) *yaml.Node {
 	if n == nil || n.Kind != yaml.MappingNode {
 		return nil
 	}
-	entries, _ := (&decoder{meant: map[string]bool{}}).entries(n, "")
+	entries, _ := (&decoder{intendedKeys: map[string]bool{}}).decodeMapping(n, "")
 	if value := valueOf(entries, "guard"); value != nil && !isNull(value) && !isOff(value) {
 		return value
 	}
@@ -201,7 +203,7 @@ const ignoredPrefix = "x-ignored-"
 // The files are rewritten, instead of being read differently, so that clients and workers of every version see what the sweep really does,
 // and so that restoring a key is an ordinary edit.
 func Pin(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinned *sweeps.Sweep, ignored []sweeps.Feature, err error) {
-	if !mayUseUnlisted(sw) {
+	if !mayUseUnlistedFeatures(sw) {
 		return nil, nil, nil
 	}
 	written := featuresOf(sw)
@@ -209,13 +211,13 @@ func Pin(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinned *swee
 		return nil, nil, nil
 	}
 	if len(sw.Features) > 0 {
-		pinned = restricted(sw, sw.Features)
+		pinned = restrictToFeatures(sw, sw.Features)
 	} else {
 		stored, err := trials()
 		if err != nil {
 			return nil, nil, err
 		}
-		pinned = asStarted(sw, stored)
+		pinned = restrictToLikeliestRelease(sw, stored)
 	}
 	if _, _, err := ReadSweep(pinned); err != nil { // the sweep cannot have run without the keys
 		pinned = sw.Clone()
@@ -230,8 +232,8 @@ func Pin(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinned *swee
 	return pinned, sweeps.Missing(ignored, []sweeps.Feature{sweeps.FeatureTasks}), nil // it names no key
 }
 
-// mayUseUnlisted is a test that saves parsing the file of every sweep at every start.
-func mayUseUnlisted(sw *sweeps.Sweep) bool {
+// mayUseUnlistedFeatures is a test that saves parsing the file of every sweep at every start.
+func mayUseUnlistedFeatures(sw *sweeps.Sweep) bool {
 	mentions := func(key string, f sweeps.Feature) bool {
 		return f != anyVersion && !slices.Contains(sw.Features, f) && (bytes.Contains(sw.Source, []byte(key)) ||
 			slices.ContainsFunc(sw.Versions, func(v sweeps.Version) bool { return bytes.Contains(v.Source, []byte(key)) }))
@@ -251,32 +253,32 @@ func featuresOf(sw *sweeps.Sweep) (list []sweeps.Feature) {
 	return list
 }
 
-// asStarted returns a sweep that lists no features as the newest release read it that explains its trials best. Such a sweep does not
+// restrictToLikeliestRelease returns a sweep that lists no features as the newest release read it that explains its trials best. Such a sweep does not
 // record the release that started it.
 // Compatibility: needed for releases up to 1d76eb96.
-func asStarted(sw *sweeps.Sweep, trials []*sweeps.Trial) (best *sweeps.Sweep) {
-	most := 0
+func restrictToLikeliestRelease(sw *sweeps.Sweep, trials []*sweeps.Trial) (best *sweeps.Sweep) {
+	bestCount := 0
 	for _, r := range sweeps.Releases() {
-		candidate := restricted(sw, r.Features())
-		if n := explained(candidate, trials); best == nil || n > most {
-			best, most = candidate, n
+		candidate := restrictToFeatures(sw, r.Features())
+		if n := countReproducedTrials(candidate, trials); best == nil || n > bestCount {
+			best, bestCount = candidate, n
 		}
-		if most == len(trials) {
+		if bestCount == len(trials) {
 			break
 		}
 	}
 	return best
 }
 
-// explained returns how many of the trials the sweep's plan reproduces, or -1 if it cannot be the plan that ran.
-func explained(sw *sweeps.Sweep, trials []*sweeps.Trial) (n int) {
+// countReproducedTrials returns how many of the trials the sweep's plan reproduces, or -1 if it cannot be the plan that ran.
+func countReproducedTrials(sw *sweeps.Sweep, trials []*sweeps.Trial) (n int) {
 	_, plan, err := ReadSweep(sw)
 	if err != nil {
 		return -1
 	}
 	first := plan
-	for first.before != nil {
-		first = first.before
+	for first.previousPlan != nil {
+		first = first.previousPlan
 	}
 	for _, t := range trials {
 		// No plan reproduces the trials of an adaptive search, but its baseline runs first.
@@ -293,8 +295,8 @@ func explained(sw *sweeps.Sweep, trials []*sweeps.Trial) (n int) {
 	return n
 }
 
-// restricted returns a copy of a sweep whose files use no key that needs a feature outside have.
-func restricted(sw *sweeps.Sweep, have []sweeps.Feature) *sweeps.Sweep {
+// restrictToFeatures returns a copy of a sweep whose files use no key that needs a feature outside have.
+func restrictToFeatures(sw *sweeps.Sweep, have []sweeps.Feature) *sweeps.Sweep {
 	c := sw.Clone()
 	c.Source, c.Versions = disableKeys(sw.Source, have), slices.Clone(sw.Versions)
 	for i, v := range c.Versions {
@@ -307,12 +309,12 @@ func restricted(sw *sweeps.Sweep, have []sweeps.Feature) *sweeps.Sweep {
 func disableKeys(source []byte, have []sweeps.Feature) []byte {
 	// A replacement moves the rest of its line, so the file is decoded again for each.
 	rewrite := func(key string, change func(*decoder, entry) bool) {
-		d := &decoder{meant: map[string]bool{}}
-		root := d.document(source)
+		d := &decoder{intendedKeys: map[string]bool{}}
+		root := d.parseDocument(source)
 		if root == nil {
 			return
 		}
-		entries, _ := d.entries(root, "a sweep file")
+		entries, _ := d.decodeMapping(root, "a sweep file")
 		if i := slices.IndexFunc(entries, func(e entry) bool { return e.key == key }); i >= 0 && change(d, entries[i]) {
 			source = []byte(strings.Join(d.lines, "\n"))
 		}
@@ -320,7 +322,7 @@ func disableKeys(source []byte, have []sweeps.Feature) []byte {
 	for _, k := range fileKeys {
 		if k.coordinator != anyVersion && !slices.Contains(have, k.coordinator) {
 			rewrite(k.name, func(d *decoder, e entry) bool {
-				return !isNull(e.value) && !isOff(e.value) && d.replace(e.at, strconv.Quote(ignoredPrefix+e.key))
+				return !isNull(e.value) && !isOff(e.value) && d.replaceScalarInSource(e.at, strconv.Quote(ignoredPrefix+e.key))
 			})
 		}
 	}
@@ -328,7 +330,7 @@ func disableKeys(source []byte, have []sweeps.Feature) []byte {
 		for _, key := range guardedKeys {
 			rewrite(key, func(d *decoder, e entry) bool {
 				guard := guardOf(e.value)
-				return guard != nil && d.replace(guard, "false")
+				return guard != nil && d.replaceScalarInSource(guard, "false")
 			})
 		}
 	}

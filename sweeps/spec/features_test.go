@@ -32,7 +32,7 @@ func TestFeaturesOfFile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if a, b := sweeps.JoinFeatures(s.CoordinatorFeatures()), sweeps.JoinFeatures(s.needs.worker); a != c.coordinator || b != c.worker {
+		if a, b := sweeps.JoinFeatures(s.CoordinatorFeatures()), sweeps.JoinFeatures(s.requiredFeatures.worker); a != c.coordinator || b != c.worker {
 			t.Errorf("%s\nneeds %q of the coordinator and %q of workers, want %q and %q", c.keys, a, b, c.coordinator, c.worker)
 		}
 		for _, r := range sweeps.Releases() {

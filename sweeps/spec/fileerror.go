@@ -25,7 +25,7 @@ const (
 )
 
 // newFileError makes an error whose message is one line, even if a text from the file has several.
-func newFileError(file string, at place, format string, args ...any) *FileError {
+func newFileError(file string, at position, format string, args ...any) *FileError {
 	message := strings.ReplaceAll(fmt.Sprintf(format, args...), "\nhint: ", "; hint: ")
 	message = strings.Join(strings.Fields(message), " ")
 	return &FileError{File: file, Line: at.line, Column: at.column, Message: message}
@@ -61,8 +61,8 @@ func (l FileErrors) Unwrap() []error {
 	return out
 }
 
-// inOrder sorts mistakes by their place; mistakes at one place keep their order.
-func inOrder(l []*FileError) {
+// sortByPosition sorts mistakes by their place; mistakes at one place keep their order.
+func sortByPosition(l []*FileError) {
 	slices.SortStableFunc(l, func(a, b *FileError) int {
 		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
 	})

@@ -25,9 +25,9 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 			return nil, nil, err
 		}
 		// Compatibility: needed for releases up to ea8ae682.
-		s.Space.exact = !slices.Contains(sw.Features, sweeps.FeatureRounding) || !s.Space.hasConditions()
+		s.Space.comparesExactly = !slices.Contains(sw.Features, sweeps.FeatureRounding) || !s.Space.hasConditions()
 		if i > 0 {
-			s.Space.exact = last.Space.exact
+			s.Space.comparesExactly = last.Space.comparesExactly
 		}
 		plan, err := s.Plan()
 		if err != nil {
@@ -39,7 +39,7 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 		s.legacySearch = !slices.Contains(sw.Features, sweeps.FeatureSearch2)
 		s.legacyReading = !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
 		s.Config, s.SeedName = sw.Code.Config, sw.Code.SeedName
-		plan.ownSeed = sw.Code.Seed
+		plan.defaultSeed = sw.Code.Seed
 		if i > 0 {
 			plan.Follow(before, sw.Versions[i-1])
 		}
@@ -51,74 +51,74 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 // Follow lets the plan of a new version of a sweep's file continue where the plan of the previous version v ended. The plan
 // must not have been used.
 func (p *Plan) Follow(before *Plan, v sweeps.Version) {
-	p.ownSeed = before.ownSeed
+	p.defaultSeed = before.defaultSeed
 	p.spec.Config = before.spec.Config
 	p.spec.SeedName = before.spec.SeedName
 	p.spec.legacySearch, p.spec.legacyReading = before.spec.legacySearch, before.spec.legacyReading
-	for _, q := range append([]*Plan{p}, p.more...) {
-		q.spec.Space.exact = before.spec.Space.exact
+	for _, q := range append([]*Plan{p}, p.subplans...) {
+		q.spec.Space.comparesExactly = before.spec.Space.comparesExactly
 	}
 	switch {
 	case v.Next == 0:
-	case p.draws: // draws continue to be counted from the sweep's first trial
-		p.before = before
-		p.from = v.Next
-		p.begun = v.Begun
-	case !p.renumbers(before): // p takes over the range of the version that it replaces
+	case p.isSampled: // draws continue to be counted from the sweep's first trial
+		p.previousPlan = before
+		p.firstIndex = v.Next
+		p.earlierTrials = v.Begun
+	case !p.renumbersGrid(before): // p takes over the range of the version that it replaces
 		p.copyIndexRange(before)
 	default:
-		p.before = before
-		p.from = v.Next
-		p.begun = v.Begun
+		p.previousPlan = before
+		p.firstIndex = v.Next
+		p.earlierTrials = v.Begun
 		p.offset = v.Next
 		p.shift = v.Next
-		p.leadBaseline()
+		p.prependBaseline()
 		if v.IncludesLead {
-			p.leadIncluded(before.spec)
+			p.prependNewIncludes(before.spec)
 		}
 	}
 }
 
 // copyIndexRange makes the plan begin where another one does, after the same earlier plans.
 func (p *Plan) copyIndexRange(other *Plan) {
-	p.before = other.before
-	p.from, p.begun = other.from, other.begun
+	p.previousPlan = other.previousPlan
+	p.firstIndex, p.earlierTrials = other.firstIndex, other.earlierTrials
 	p.offset, p.shift = other.offset, other.shift
 }
 
-// renumbers reports whether the points of a grid get new indices after an edit of the file. The order of keys counts
+// renumbersGrid reports whether the points of a grid get new indices after an edit of the file. The order of keys counts
 // here: released versions recorded trials with new indices after such an edit.
-func (p *Plan) renumbers(before *Plan) bool {
+func (p *Plan) renumbersGrid(before *Plan) bool {
 	if p.spec.Unique || p.spec.Continue != "" { // Compare allows no other points
 		return false
 	}
-	a, b := topLevel(before.spec.source), topLevel(p.spec.source)
+	a, b := topLevelValues(before.spec.source), topLevelValues(p.spec.source)
 	return slices.ContainsFunc(fileKeys, func(k fileKey) bool {
-		return k.edit == replans && !inSameOrder(before.spec.pointsIn(a, k.name), p.spec.pointsIn(b, k.name))
+		return k.edit == replans && !sameNodeAndOrder(before.spec.configurationPartOfKey(a, k.name), p.spec.configurationPartOfKey(b, k.name))
 	})
 }
 
-// edited computes a trial of a plan that follows another one.
-func (p *Plan) edited(i int64) (sweeps.Planned, error) {
-	if i < p.from {
-		return p.before.At(i)
+// trialAfterEdit computes a trial of a plan that follows another one.
+func (p *Plan) trialAfterEdit(i int64) (sweeps.Planned, error) {
+	if i < p.firstIndex {
+		return p.previousPlan.At(i)
 	}
-	planned, err := p.at(i - p.offset)
+	planned, err := p.currentVersionTrialAt(i - p.offset)
 	planned.Index = i
-	if err == nil && !p.draws && (p.before.had(planned, p.from) || p.stoodIn(planned)) {
+	if err == nil && !p.isSampled && (p.previousPlan.hasTrialBelow(planned, p.firstIndex) || p.isCoveredByUnseededTrial(planned)) {
 		err = fmt.Errorf("trial %d of sweep %s: %w: the sweep had this configuration before its file was edited", i, p.spec.Name, sweeps.ErrExcluded)
 	}
 	return planned, err
 }
 
-// stoodIn reports whether a trial of a file without repeat counts as this repetition. Such a trial ran with the program's own seed. If that
+// isCoveredByUnseededTrial reports whether a trial of a file without repeat counts as this repetition. Such a trial ran with the program's own seed. If that
 // is none of the seeds of the file, the trial counts as the first repetition.
-func (p *Plan) stoodIn(t sweeps.Planned) bool {
-	if p.before == nil || p.spec.Repeat == 0 {
+func (p *Plan) isCoveredByUnseededTrial(t sweeps.Planned) bool {
+	if p.previousPlan == nil || p.spec.Repeat == 0 {
 		return false
 	}
 	first := int64(p.spec.Seed)
-	seed, err := strconv.ParseInt(p.ownSeed, 10, 64)
+	seed, err := strconv.ParseInt(p.defaultSeed, 10, 64)
 	if err != nil || seed < first || seed-first >= p.repeat {
 		seed = first
 	}
@@ -127,50 +127,50 @@ func (p *Plan) stoodIn(t sweeps.Planned) bool {
 	}
 	t.Params = maps.Clone(t.Params)
 	delete(t.Params, seedParameter)
-	t.ID = p.id(t.Params, 0)
-	return p.before.had(t, p.from)
+	t.ID = p.trialID(t.Params, 0)
+	return p.previousPlan.hasTrialBelow(t, p.firstIndex)
 }
 
-// had reports whether the plan, or one before it, has the same trial of a grid below an index.
-func (p *Plan) had(t sweeps.Planned, below int64) bool {
-	if p.before != nil && p.before.had(t, min(below, p.from)) {
+// hasTrialBelow reports whether the plan, or one before it, has the same trial of a grid below an index.
+func (p *Plan) hasTrialBelow(t sweeps.Planned, below int64) bool {
+	if p.previousPlan != nil && p.previousPlan.hasTrialBelow(t, min(below, p.firstIndex)) {
 		return true
 	}
 	seed := int64(0)
-	if v, is := t.Params[seedParameter].(int64); is && p.spec.Repeat > 0 {
+	if v, ok := t.Params[seedParameter].(int64); ok && p.spec.Repeat > 0 {
 		seed = v - int64(p.spec.Seed)
 	}
-	for k, q := range slices.Concat([]*Plan{p}, p.more) {
-		number, is := q.find(t.Params)
+	for k, q := range slices.Concat([]*Plan{p}, p.subplans) {
+		number, ok := q.findGridPoint(t.Params)
 		i := p.offset + number*p.repeat + seed
 		if k > 0 {
 			i += q.shift
 		}
-		if !is || i < p.from || i >= below {
+		if !ok || i < p.firstIndex || i >= below {
 			continue
 		}
 		// No earlier version has the point, or the call above would have found it.
-		if same, err := p.at(i - p.offset); err == nil && same.ID == t.ID && !p.stoodIn(same) {
+		if same, err := p.currentVersionTrialAt(i - p.offset); err == nil && same.ID == t.ID && !p.isCoveredByUnseededTrial(same) {
 			return true
 		}
 	}
 	return false
 }
 
-// maxHad is how many points Skip passes over because the sweep had them before the edit.
-const maxHad = 200
+// maxSkippedDuplicates is how many points Skip passes over because the sweep had them before the edit.
+const maxSkippedDuplicates = 200
 
-// skipEdited is Skip for a plan that follows another one.
-func (p *Plan) skipEdited(i int64) int64 {
-	if i < p.from {
-		if next := p.before.Skip(i); next < p.from {
+// skipAfterEdit is Skip for a plan that follows another one.
+func (p *Plan) skipAfterEdit(i int64) int64 {
+	if i < p.firstIndex {
+		if next := p.previousPlan.Skip(i); next < p.firstIndex {
 			return next
 		}
-		i = p.from
+		i = p.firstIndex
 	}
-	for range maxHad {
-		i = p.offset + p.skipAll(i-p.offset)
-		if p.draws || i >= p.Size() {
+	for range maxSkippedDuplicates {
+		i = p.offset + p.skipInCurrentVersion(i-p.offset)
+		if p.isSampled || i >= p.Size() {
 			break
 		}
 		if _, err := p.At(i); !errors.Is(err, sweeps.ErrExcluded) {
@@ -181,14 +181,14 @@ func (p *Plan) skipEdited(i int64) int64 {
 	return min(i, p.Size())
 }
 
-// countEdited adds the trials of earlier versions to a count of the plan's own points.
-func (p *Plan) countEdited(n Count) Count {
-	if p.draws {
+// countAfterEdit adds the trials of earlier versions to a count of the plan's own points.
+func (p *Plan) countAfterEdit(n Count) Count {
+	if p.isSampled {
 		return n
 	}
-	n.Trials = min(n.Trials, maxIndex-p.begun) + p.begun
+	n.Trials = min(n.Trials, maxIndex-p.earlierTrials) + p.earlierTrials
 	if p.end <= maxCounted {
-		n.Trials, n.Exact = p.begun, true
+		n.Trials, n.Exact = p.earlierTrials, true
 		for i := range p.end {
 			if _, err := p.At(p.offset + i); !errors.Is(err, sweeps.ErrExcluded) {
 				n.Trials++

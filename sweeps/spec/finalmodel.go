@@ -24,13 +24,13 @@ func FinalModelFile(search []byte, file string, params sweeps.Params) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
-	values := topLevel(search)
+	values := topLevelValues(search)
 	values["metrics"] = readingRules(values["metrics"])
 	source := fmt.Appendf(nil, "name: %q\nmethod: grid\ncheckpoints: {keep_last: %d}\nparameters: %s\n",
-		s.Name+"-final", max(s.Retention.Last, 1), onLine(s.fixedParameters(params)))
+		s.Name+"-final", max(s.Retention.Last, 1), marshalNode(s.fixedParameters(params)))
 	for _, key := range trainingKeys {
 		if value := values[key]; value != nil {
-			source = fmt.Appendf(source, "%s: %s\n", key, onLine(inFlow(value)))
+			source = fmt.Appendf(source, "%s: %s\n", key, marshalNode(flowStyleCopy(value)))
 		}
 	}
 	return source, nil
@@ -38,15 +38,15 @@ func FinalModelFile(search []byte, file string, params sweeps.Params) ([]byte, e
 
 // readingRules reduces the key metrics to the entries that say how to read a value. The others may need a validation score.
 func readingRules(metrics *yaml.Node) *yaml.Node {
-	rules := nodeOf("[]")
-	for _, metric := range inFlow(metrics).Content {
-		if entryOf(metric, "read") != nil || entryOf(metric, "pattern") != nil {
-			setEntry(metric, "goal", nodeOf("null"))
+	rules := parseNode("[]")
+	for _, metric := range flowStyleCopy(metrics).Content {
+		if mappingValue(metric, "read") != nil || mappingValue(metric, "pattern") != nil {
+			setEntry(metric, "goal", parseNode("null"))
 			rules.Content = append(rules.Content, metric)
 		}
 	}
 	if len(rules.Content) == 0 {
-		return nodeOf("all")
+		return parseNode("all")
 	}
 	return rules
 }
@@ -54,8 +54,8 @@ func readingRules(metrics *yaml.Node) *yaml.Node {
 // fixedParameters returns a search space whose only configuration has a trial's parameters, and the file's other constants.
 func (s *Spec) fixedParameters(params sweeps.Params) *yaml.Node {
 	params = s.withoutOutputPaths(params)
-	computed, _ := s.vary(params, nil) // after an error, every expression is replaced by the trial's value
-	space := inFlow(nil)
+	computed, _ := s.overrideParams(params, nil) // after an error, every expression is replaced by the trial's value
+	space := flowStyleCopy(nil)
 	for _, p := range s.Space.params {
 		value, inTrial := params.Get(p.name())
 		result, isComputed := computed.Get(p.name())
@@ -66,9 +66,9 @@ func (s *Spec) fixedParameters(params sweeps.Params) *yaml.Node {
 			definition["when"] = p.when.source
 		}
 		switch {
-		case p.couples != nil:
+		case p.zipMembers != nil:
 			continue
-		case inTrial && isExpression && same(value, result):
+		case inTrial && isExpression && identicalValues(value, result):
 			definition["expr"] = p.expr.source
 		case inTrial:
 			definition["value"] = value
@@ -87,7 +87,7 @@ func (s *Spec) fixedParameters(params sweeps.Params) *yaml.Node {
 func (s *Spec) addConstants(space *yaml.Node, path []string, values map[string]any) {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		p := param{path: append(path, name)}
-		if members, isGroup := values[name].(map[string]any); isGroup && !s.Space.lacks(p.name()) {
+		if members, isGroup := values[name].(map[string]any); isGroup && !s.Space.lacksParameter(p.name()) {
 			s.addConstants(space, p.path, members)
 		} else {
 			setParameter(space, p.path, map[string]any{"value": values[name]})
@@ -98,12 +98,12 @@ func (s *Spec) addConstants(space *yaml.Node, path []string, values map[string]a
 // setParameter defines the parameter at path, and creates its groups.
 func setParameter(space *yaml.Node, path []string, definition map[string]any) {
 	for _, group := range path[:len(path)-1] {
-		if entryOf(space, group) == nil {
-			setEntry(space, group, nodeOf("{parameters: {}}"))
+		if mappingValue(space, group) == nil {
+			setEntry(space, group, parseNode("{parameters: {}}"))
 		}
-		space = entryOf(entryOf(space, group), "parameters")
+		space = mappingValue(mappingValue(space, group), "parameters")
 	}
-	node := nodeOf(string(sweeps.Params(definition).JSON()))
+	node := parseNode(string(sweeps.Params(definition).JSON()))
 	tagNumericStrings(node)
 	setEntry(space, path[len(path)-1], node)
 }

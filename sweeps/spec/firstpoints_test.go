@@ -46,7 +46,7 @@ func TestFirstProperties(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			if number, is := p.find(trial.Params); !is || number != i/p.repeat {
+			if number, is := p.findGridPoint(trial.Params); !is || number != i/p.repeat {
 				t.Errorf("seed %d: trial %d is found as point %d, %v\n%s", seed, i, number, is, source)
 			}
 			got = append(got, trial)
@@ -66,7 +66,7 @@ func unchecked(t *testing.T, source string) *Plan {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, source)
 	}
-	p, err := s.plan()
+	p, err := s.uncheckedPlan()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, source)
 	}

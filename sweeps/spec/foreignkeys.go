@@ -29,7 +29,7 @@ var (
 	// objectiveKeys hold the name of the objective.
 	objectiveKeys = []string{"objective", "monitor", "primary_metric", "metric_for_best_model"}
 
-	// prunerTypes and samplerMethods map the names that [readComponent] returns to swath's, where they differ.
+	// prunerTypes and samplerMethods map the names that [parseSamplerOrPruner] returns to swath's, where they differ.
 	prunerTypes = map[string]string{
 		"true": "median", "medianstop": "median", "percentile": "median", "successivehalving": "asha", "asynchyperband": "asha",
 		"hyperbandforbohb": "hyperband", "patient": "plateau", "trialplateau": "plateau", "early": "plateau",
@@ -47,9 +47,9 @@ var (
 	}
 )
 
-// translate returns swath's spelling of a top-level key. ok is false if the key is not another tool's, or if its value shows that it
+// translateForeignKey returns swath's spelling of a top-level key. ok is false if the key is not another tool's, or if its value shows that it
 // belongs to the script, as in `scheduler: cosine` and `mode: train`.
-func translate(e entry, entries []entry) (t translation, ok bool) {
+func translateForeignKey(e entry, entries []entry) (t translation, ok bool) {
 	switch {
 	case slices.Contains(prunerKeys, e.key):
 		return translatePruner(e)
@@ -58,20 +58,20 @@ func translate(e entry, entries []entry) (t translation, ok bool) {
 	case slices.Contains(goalKeys, e.key) && e.value.Kind == yaml.SequenceNode:
 		return translateGoals(e, entries)
 	case slices.Contains(goalKeys, e.key) && goalIn(e) != "":
-		return translation{"metric", "replace it with " + metricLine(entries)}, true
+		return translation{"metric", "replace it with " + suggestedMetricLine(entries)}, true
 	case slices.Contains(objectiveKeys, e.key) && e.value.Kind == yaml.ScalarNode && !isNull(e.value) && valueOf(entries, "metric") == nil:
-		return translation{"metric", "replace it with " + metricLine(entries)}, true
+		return translation{"metric", "replace it with " + suggestedMetricLine(entries)}, true
 	case e.key == "target" && slices.Contains([]string{"!!int", "!!float"}, e.value.ShortTag()): // a text may name a column of the data
 		return translateTarget(e, entries), true
-	case foreignKeys[e.key] == "resources" && e.value.Kind == yaml.ScalarNode:
-		return translation{"resources", fmt.Sprintf("replace it with resources: {%s: %s}", e.key, inLine(e.value))}, true
+	case keySynonyms[e.key] == "resources" && e.value.Kind == yaml.ScalarNode:
+		return translation{"resources", fmt.Sprintf("replace it with resources: {%s: %s}", e.key, formatInline(e.value))}, true
 	}
 	return t, false
 }
 
-// readComponent reads a sampler or pruner in any of the usual forms: `median`, `MedianPruner(n_warmup_steps=5)`, `{type: median}` and
+// parseSamplerOrPruner reads a sampler or pruner in any of the usual forms: `median`, `MedianPruner(n_warmup_steps=5)`, `{type: median}` and
 // `{_target_: optuna.pruners.MedianPruner}`. The name is in lower case, without its module, separators and a suffix such as "Pruner".
-func readComponent(n *yaml.Node) (name string, options map[string]string) {
+func parseSamplerOrPruner(n *yaml.Node) (name string, options map[string]string) {
 	options = map[string]string{}
 	name, arguments, _ := strings.Cut(n.Value, "(")
 	for argument := range strings.SplitSeq(strings.TrimSuffix(arguments, ")"), ",") {
@@ -80,14 +80,14 @@ func readComponent(n *yaml.Node) (name string, options map[string]string) {
 		}
 	}
 	for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
-		switch key, value := n.Content[i].Value, resolve(n.Content[i+1]); {
+		switch key, value := n.Content[i].Value, resolveAlias(n.Content[i+1]); {
 		case slices.Contains([]string{"type", "name", "_target_", "class", "method", "algorithm"}, key):
 			name = value.Value
 		case value.Kind == yaml.MappingNode: // kwargs, or NNI's classArgs
-			_, nested := readComponent(value)
+			_, nested := parseSamplerOrPruner(value)
 			maps.Copy(options, nested)
 		case !isNull(value):
-			options[key] = inLine(value)
+			options[key] = formatInline(value)
 		}
 	}
 	name = strings.ToLower(strings.NewReplacer("_", "", "-", "", " ", "").Replace(name[strings.LastIndex(name, ".")+1:]))
@@ -97,7 +97,7 @@ func readComponent(n *yaml.Node) (name string, options map[string]string) {
 	return name, options
 }
 
-// methodOf returns the method for a name that [readComponent] returned, or "".
+// methodOf returns the method for a name that [parseSamplerOrPruner] returned, or "".
 func methodOf(name string) Method {
 	if slices.Contains(Methods(), Method(name)) {
 		return Method(name)
@@ -106,7 +106,7 @@ func methodOf(name string) Method {
 }
 
 func translatePruner(e entry) (translation, bool) {
-	kind, options := readComponent(e.value)
+	kind, options := parseSamplerOrPruner(e.value)
 	if e.value.ShortTag() == "!!int" { // early_stopping: 5 is a patience
 		kind, options["patience"] = "plateau", e.value.Value
 	}
@@ -157,7 +157,7 @@ func translatePruner(e entry) (translation, bool) {
 }
 
 func translateSampler(e entry, entries []entry) (translation, bool) {
-	name, options := readComponent(e.value)
+	name, options := parseSamplerOrPruner(e.value)
 	method, current := methodOf(name), Method("")
 	if n := valueOf(entries, "method"); n != nil {
 		current = Method(n.Value)
@@ -170,14 +170,14 @@ func translateSampler(e entry, entries []entry) (translation, bool) {
 	case method == current:
 		return translation{"method", fmt.Sprintf("remove it, because the file already has method: %s", method)}, true
 	case current.Promotes() && slices.Contains([]Method{Random, Bayes, TPE}, method):
-		budget := inFlow(nil)
+		budget := flowStyleCopy(nil)
 		if n := valueOf(entries, "budget"); n != nil && n.Kind == yaml.MappingNode {
-			budget = inFlow(n)
+			budget = flowStyleCopy(n)
 		} else {
-			setEntry(budget, "parameter", cmp.Or(n, nodeOf("NAME")))
+			setEntry(budget, "parameter", cmp.Or(n, parseNode("NAME")))
 		}
-		setEntry(budget, "sampler", nodeOf(string(method)))
-		return translation{"budget", "replace it with budget: " + onLine(budget)}, true
+		setEntry(budget, "sampler", parseNode(string(method)))
+		return translation{"budget", "replace it with budget: " + marshalNode(budget)}, true
 	}
 	hint := "replace it with method: " + string(method)
 	if current != "" {
@@ -214,22 +214,22 @@ func foreignGoal(entries []entry) sweeps.Goal {
 	return ""
 }
 
-// metricLine returns the key metric with the name and the goal that the file's top-level keys specify in any spelling.
-func metricLine(entries []entry) string {
-	metric, name := inFlow(nil), nodeOf("NAME")
+// suggestedMetricLine returns the key metric with the name and the goal that the file's top-level keys specify in any spelling.
+func suggestedMetricLine(entries []entry) string {
+	metric, name := flowStyleCopy(nil), parseNode("NAME")
 	for _, key := range append(slices.Clip(objectiveKeys), "metric") {
 		switch n := valueOf(entries, key); {
 		case n == nil:
 		case n.Kind == yaml.ScalarNode:
 			name = n
-		case key == "metric" && entryOf(n, "name") != nil:
-			metric = inFlow(n)
-			name = entryOf(metric, "name")
+		case key == "metric" && mappingValue(n, "name") != nil:
+			metric = flowStyleCopy(n)
+			name = mappingValue(metric, "name")
 		}
 	}
-	setEntry(metric, "name", inFlow(name))
-	setEntry(metric, "goal", nodeOf(string(cmp.Or(foreignGoal(entries), usualGoal(name.Value)))))
-	return "metric: " + onLine(metric)
+	setEntry(metric, "name", flowStyleCopy(name))
+	setEntry(metric, "goal", parseNode(string(cmp.Or(foreignGoal(entries), defaultGoal(name.Value)))))
+	return "metric: " + marshalNode(metric)
 }
 
 // translateTarget moves a top-level target into the file's metric.
@@ -238,9 +238,9 @@ func translateTarget(e entry, entries []entry) translation {
 	if metric == nil || metric.Kind != yaml.MappingNode {
 		return translation{"metric", "target is a key of metric"}
 	}
-	metric = inFlow(metric)
-	setEntry(metric, "target", inFlow(e.value))
-	return translation{"metric", "move it into the metric, as in metric: " + onLine(metric)}
+	metric = flowStyleCopy(metric)
+	setEntry(metric, "target", flowStyleCopy(e.value))
+	return translation{"metric", "move it into the metric, as in metric: " + marshalNode(metric)}
 }
 
 // translateGoals translates the directions of a multi-objective study.
@@ -256,7 +256,7 @@ func translateGoals(e entry, entries []entry) (translation, bool) {
 			return translation{}, false
 		}
 		if i < len(names) {
-			name = inLine(cmp.Or(entryOf(names[i], "name"), names[i]))
+			name = formatInline(cmp.Or(mappingValue(names[i], "name"), names[i]))
 		}
 		metrics = append(metrics, fmt.Sprintf("{name: %s, goal: %s}", name, goal))
 	}

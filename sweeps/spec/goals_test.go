@@ -53,8 +53,8 @@ func searchFront(t *testing.T, file string, method Method, trials int64) {
 	if shallow < 14 {
 		t.Errorf("%d of the last 20 trials are near the front, want most", shallow)
 	}
-	axes, space := p.spec.Space.axes()
-	h := p.history(axes, space, rows[:10], -1)
+	axes, space := p.spec.Space.searchAxes()
+	h := p.searchHistory(axes, space, rows[:10], -1)
 	if got := h.Finished[0].Costs; got[0] != -max(0, asNumber(rows[0].Params["width"])-10*asNumber(rows[0].Params["depth"])) || got[1] <= 0 {
 		t.Errorf("the costs of trial 0 are %v", got)
 	}

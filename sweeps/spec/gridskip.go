@@ -12,27 +12,27 @@ import (
 // that it reads are fixed, and estimated even before. So whole blocks of points are skipped, and a few points among
 // 2^32 are found at once.
 
-// searchSteps limits the work of [Plan.Skip] to about a millisecond.
-const searchSteps = 1000
+// maxSkipSteps limits the work of [Plan.Skip] to about a millisecond.
+const maxSkipSteps = 1000
 
 // Skip returns the lowest index from i on that may have a trial: no index before it has one. Usually the returned
 // index has a trial. If the constraints can only be tried point by point, Skip returns how far it looked, and At says
 // whether there is a trial. Skip returns Size if no trial is left.
 func (p *Plan) Skip(i int64) int64 {
-	if p.before != nil {
-		return p.skipEdited(i)
+	if p.previousPlan != nil {
+		return p.skipAfterEdit(i)
 	}
-	return p.skipAll(i)
+	return p.skipInCurrentVersion(i)
 }
 
-// skipAll is Skip for this plan alone, without earlier versions of the file.
-func (p *Plan) skipAll(i int64) int64 {
+// skipInCurrentVersion is Skip for this plan alone, without earlier versions of the file.
+func (p *Plan) skipInCurrentVersion(i int64) int64 {
 	if i < p.size {
-		i = p.skip(i)
+		i = p.skipInGrid(i)
 	}
 	for i >= p.size && i < p.end {
-		q := p.more[p.block(i)]
-		if next := q.skip(i - q.shift); next < q.size {
+		q := p.subplans[p.subplanIndex(i)]
+		if next := q.skipInGrid(i - q.shift); next < q.size {
 			return q.shift + next
 		}
 		i = q.shift + q.size
@@ -40,82 +40,82 @@ func (p *Plan) skipAll(i int64) int64 {
 	return min(i, p.end)
 }
 
-// skip is Skip without the points of include.
-func (p *Plan) skip(i int64) int64 {
-	if i >= p.size || len(p.spec.Space.constraints) == 0 || p.draws || p.order != 0 {
+// skipInGrid is Skip without the points of include.
+func (p *Plan) skipInGrid(i int64) int64 {
+	if i >= p.size || len(p.spec.Space.constraints) == 0 || p.isSampled || p.shuffleKey != 0 {
 		return min(i, p.size)
 	}
 	point := i / p.repeat
-	if _, err := p.combine(point); !errors.Is(err, sweeps.ErrExcluded) || point < int64(len(p.first.points)) {
+	if _, err := p.evaluateGridPoint(point); !errors.Is(err, sweeps.ErrExcluded) || point < int64(len(p.first.points)) {
 		return i
 	}
-	w := p.walker(p.dims, p.spec.Space.constraints, searchSteps)
-	if !w.next(p.first.point(point)) {
+	w := p.newGridWalker(p.dims, p.spec.Space.constraints, maxSkipSteps)
+	if !w.findNext(p.first.pointAt(point)) {
 		return p.size
 	}
-	if found := p.first.from(w.point()); found > point {
+	if found := p.first.nextUnmovedPosition(w.foundPoint()); found > point {
 		return found * p.repeat
 	}
 	return i
 }
 
-// walker finds the combinations of some dimensions that constraints allow.
-type walker struct {
-	block
-	dims        []dimension
-	constraints []*condition
-	reads       [][]*condition // by dimension: the constraints that read it
-	e           *evaluator
-	from        []int64 // the digits at which the walk begins
-	at          []int64 // the digits of the combination that it found
-	steps       int     // how many steps it may still make
+// gridWalker finds the combinations of some dimensions that constraints allow.
+type gridWalker struct {
+	gridRegion
+	dims             []dimension
+	constraints      []*gridConstraint
+	constraintsByDim [][]*gridConstraint // by dimension: the constraints that read it
+	e                *evaluator
+	startDigits      []int64 // the digits at which the walk begins
+	foundDigits      []int64 // the digits of the combination that it found
+	stepsLeft        int     // how many steps it may still make
 }
 
-// condition is a constraint of a walker.
-type condition struct {
+// gridConstraint is a constraint of a walker.
+type gridConstraint struct {
 	*expression
-	dims set // the dimensions that it reads
-	last int // the last of these dimensions; -1 for none
+	dims dimensionSet // the dimensions that it reads
+	last int          // the last of these dimensions; -1 for none
 }
 
-// set is a set of dimensions. Dimensions from number 63 on share one bit, which only costs time.
-type set uint64
+// dimensionSet is a set of dimensions. Dimensions from number 63 on share one bit, which only costs time.
+type dimensionSet uint64
 
-func setOf(k int) set        { return 1 << min(k, 63) }
-func (s set) has(k int) bool { return s&setOf(k) != 0 }
-func (s set) without(k int) set {
+func setOf(k int) dimensionSet        { return 1 << min(k, 63) }
+func (s dimensionSet) has(k int) bool { return s&setOf(k) != 0 }
+func (s dimensionSet) without(k int) dimensionSet {
 	if k >= 63 {
 		return s
 	}
 	return s &^ setOf(k)
 }
 
-// all is the reason of a failure that says nothing about other digits.
-const all = set(math.MaxUint64)
+// allDimensions is the reason of a failure that says nothing about other digits.
+const allDimensions = dimensionSet(math.MaxUint64)
 
-func (p *Plan) walker(dims []dimension, constraints []*expression, steps int) *walker {
+func (p *Plan) newGridWalker(dims []dimension, constraints []*expression, steps int) *gridWalker {
 	space := p.spec.Space
-	w := &walker{
-		block: block{space: space, spans: make([]span, len(space.params))},
-		dims:  dims, reads: make([][]*condition, len(dims)), e: newEvaluator(space),
-		from: make([]int64, len(dims)), at: make([]int64, len(dims)), steps: steps,
+	w := &gridWalker{
+		gridRegion: gridRegion{space: space, intervals: make([]interval, len(space.params))},
+		dims:       dims, constraintsByDim: make([][]*gridConstraint, len(dims)), e: newEvaluator(space),
+		startDigits: make([]int64, len(dims)), foundDigits: make([]int64, len(dims)), stepsLeft: steps,
 	}
 	for i, q := range space.params {
-		w.spans[i] = unknown
+		w.intervals[i] = unknownInterval
 		if q.dist == Constant {
-			w.spans[i] = q.between(0, 0)
+			w.intervals[i] = q.valueInterval(0, 0)
 		}
 	}
 	for k := range dims {
-		w.open(k)
+		w.resetDimension(k)
 	}
 	for _, x := range constraints {
-		c := &condition{expression: x, last: -1}
+		c := &gridConstraint{expression: x, last: -1}
 		for _, i := range p.dimensionsOf(x) {
 			if k := slices.IndexFunc(dims, func(d dimension) bool { return d.param == p.dims[i].param }); k >= 0 {
 				c.dims |= setOf(k)
 				c.last = max(c.last, k)
-				w.reads[k] = append(w.reads[k], c)
+				w.constraintsByDim[k] = append(w.constraintsByDim[k], c)
 			}
 		}
 		w.constraints = append(w.constraints, c)
@@ -123,160 +123,160 @@ func (p *Plan) walker(dims []dimension, constraints []*expression, steps int) *w
 	return w
 }
 
-// between is the span of the parameter's values from one digit to another.
-func (p *param) between(from, to int64) span {
+// valueInterval is the span of the parameter's values from one digit to another.
+func (p *param) valueInterval(from, to int64) interval {
 	if p.dist == IntUniform {
-		return span{float64(p.ilo + from), float64(p.ilo + to), true}
+		return interval{float64(p.intLo + from), float64(p.intLo + to), true}
 	}
 	values := p.values
 	if p.dist == Categorical {
 		values = p.distinct[from : to+1]
 	}
-	s := span{math.Inf(1), math.Inf(-1), p.kind == kindInt}
+	s := interval{math.Inf(1), math.Inf(-1), p.kind == kindInt}
 	for _, v := range values {
-		f := asReal(toExpr(v, p.kind))
+		f := exprResultToFloat(toExpr(v, p.kind))
 		if f != f {
-			return unknown
+			return unknownInterval
 		}
 		s.lo, s.hi = min(s.lo, f), max(s.hi, f)
 	}
 	return s
 }
 
-// open resets a dimension to all of its values.
-func (w *walker) open(k int) {
+// resetDimension resets a dimension to all of its values.
+func (w *gridWalker) resetDimension(k int) {
 	d := w.dims[k]
-	w.spans[d.param] = w.space.params[d.param].between(0, d.size-1)
+	w.intervals[d.param] = w.space.params[d.param].valueInterval(0, d.size-1)
 }
 
-// point is the number of the combination that was found.
-func (w *walker) point() int64 {
+// foundPoint is the number of the combination that was found.
+func (w *gridWalker) foundPoint() int64 {
 	n := int64(0)
 	for k, d := range w.dims {
-		n = n*d.size + w.at[k]
+		n = n*d.size + w.foundDigits[k]
 	}
 	return n
 }
 
-// next finds the first allowed combination from a number on; false if there is none. If the steps run out, it returns
+// findNext finds the first allowed combination from a number on; false if there is none. If the steps run out, it returns
 // the combination that it has come to.
-func (w *walker) next(number int64) bool {
+func (w *gridWalker) findNext(number int64) bool {
 	for k := len(w.dims) - 1; k >= 0; k-- {
-		w.from[k] = number % w.dims[k].size
+		w.startDigits[k] = number % w.dims[k].size
 		number /= w.dims[k].size
 	}
-	found, _ := w.first(0, true)
+	found, _ := w.searchFrom(0, true)
 	return found
 }
 
-// first looks for digits of the dimensions from k on; the dimensions before k have theirs. If late, it begins at
-// w.from. If there are no such digits, why has the dimensions that have to change first.
-func (w *walker) first(k int, late bool) (found bool, why set) {
+// searchFrom looks for digits of the dimensions from k on; the dimensions before k have theirs. If atStart, it begins at
+// w.startDigits. If there are no such digits, conflicts has the dimensions that have to change first.
+func (w *gridWalker) searchFrom(k int, atStart bool) (found bool, conflicts dimensionSet) {
 	if k == len(w.dims) {
 		return true, 0
 	}
 	from := int64(0)
-	if late {
-		from = w.from[k]
+	if atStart {
+		from = w.startDigits[k]
 	}
-	found, why = w.within(k, from, w.dims[k].size-1, late)
+	found, conflicts = w.searchRange(k, from, w.dims[k].size-1, atStart)
 	if found {
 		return true, 0
 	}
-	w.open(k)
-	if late {
-		return false, all
+	w.resetDimension(k)
+	if atStart {
+		return false, allDimensions
 	}
-	return false, why.without(k)
+	return false, conflicts.without(k)
 }
 
-// within looks for a digit of dimension k from one digit to another, and for digits of the dimensions after it.
-func (w *walker) within(k int, from, to int64, late bool) (found bool, why set) {
-	late = late && from == w.from[k]
-	w.steps--
-	if w.steps < 0 {
-		w.at[k] = from
+// searchRange looks for a digit of dimension k from one digit to another, and for digits of the dimensions after it.
+func (w *gridWalker) searchRange(k int, from, to int64, atStart bool) (found bool, conflicts dimensionSet) {
+	atStart = atStart && from == w.startDigits[k]
+	w.stepsLeft--
+	if w.stepsLeft < 0 {
+		w.foundDigits[k] = from
 		for j := k + 1; j < len(w.dims); j++ {
-			w.at[j] = 0
-			if late {
-				w.at[j] = w.from[j]
+			w.foundDigits[j] = 0
+			if atStart {
+				w.foundDigits[j] = w.startDigits[j]
 			}
 		}
 		return true, 0
 	}
-	w.narrow(k, from, to)
-	for _, c := range w.reads[k] {
-		if w.judge(c, k, from == to).excludes() {
+	w.narrowDimension(k, from, to)
+	for _, c := range w.constraintsByDim[k] {
+		if w.evaluateConstraint(c, k, from == to).isAlwaysFalse() {
 			return false, c.dims
 		}
 	}
 	if from == to {
-		w.at[k] = from
-		return w.first(k+1, late)
+		w.foundDigits[k] = from
+		return w.searchFrom(k+1, atStart)
 	}
 	middle := from + (to-from)/2
-	found, why = w.within(k, from, middle, late)
-	if found || !why.has(k) {
-		return found, why
+	found, conflicts = w.searchRange(k, from, middle, atStart)
+	if found || !conflicts.has(k) {
+		return found, conflicts
 	}
-	found, also := w.within(k, middle+1, to, false)
-	return found, why | also
+	found, upperConflicts := w.searchRange(k, middle+1, to, false)
+	return found, conflicts | upperConflicts
 }
 
-// narrow limits a dimension to the values between two digits.
-func (w *walker) narrow(k int, from, to int64) {
+// narrowDimension limits a dimension to the values between two digits.
+func (w *gridWalker) narrowDimension(k int, from, to int64) {
 	d := w.dims[k]
 	q := w.space.params[d.param]
-	w.spans[d.param] = q.between(from, to)
+	w.intervals[d.param] = q.valueInterval(from, to)
 	if from == to {
-		w.e.invalidate()
+		w.e.invalidateDerived()
 		w.e.set(d.param, q.gridValue(from))
 	}
 }
 
-// judge returns what a constraint gives. The result is exact if k is the last dimension that the constraint reads,
+// evaluateConstraint returns what a constraint gives. The result is exact if k is the last dimension that the constraint reads,
 // and has one value. Otherwise it is an estimate.
-func (w *walker) judge(c *condition, k int, fixed bool) verdict {
+func (w *gridWalker) evaluateConstraint(c *gridConstraint, k int, fixed bool) possibleResults {
 	if !fixed || c.last != k {
-		return w.condition(c.tree)
+		return w.estimateCondition(c.tree)
 	}
 	v, err := w.e.run(c.expression)
 	holds, ok := v.(bool)
-	return verdict{yes: holds, no: err == nil && ok && !holds, fails: err != nil || !ok}
+	return possibleResults{mayBeTrue: holds, mayBeFalse: err == nil && ok && !holds, mayFail: err != nil || !ok}
 }
 
-// count returns how many combinations are allowed. It includes combinations for which a constraint cannot be
+// countAllowed returns how many combinations are allowed. It includes combinations for which a constraint cannot be
 // computed, because their trials are refused later. It is false if that takes too many steps.
-func (w *walker) count() (n int64, ok bool) {
+func (w *gridWalker) countAllowed() (n int64, ok bool) {
 	n = w.countFrom(0)
-	return n, w.steps >= 0
+	return n, w.stepsLeft >= 0
 }
 
-func (w *walker) countFrom(k int) int64 {
+func (w *gridWalker) countFrom(k int) int64 {
 	if k == len(w.dims) {
 		return 1
 	}
 	n := w.countWithin(k, 0, w.dims[k].size-1)
-	w.open(k)
+	w.resetDimension(k)
 	return n
 }
 
-func (w *walker) countWithin(k int, from, to int64) int64 {
-	w.steps--
-	if w.steps < 0 {
+func (w *gridWalker) countWithin(k int, from, to int64) int64 {
+	w.stepsLeft--
+	if w.stepsLeft < 0 {
 		return 0
 	}
-	w.narrow(k, from, to)
+	w.narrowDimension(k, from, to)
 	open := false // whether a constraint may exclude some
 	for _, c := range w.constraints {
 		if c.last < k {
 			continue // it is true: it was checked at an earlier dimension
 		}
-		v := w.judge(c, k, from == to)
-		if v.excludes() {
+		v := w.evaluateConstraint(c, k, from == to)
+		if v.isAlwaysFalse() {
 			return 0
 		}
-		open = open || v.no
+		open = open || v.mayBeFalse
 	}
 	if !open {
 		n := to - from + 1

@@ -72,7 +72,7 @@ func TestSkipFindsWhatLookingFinds(t *testing.T) {
 		if err != nil {
 			continue // % of a number with a point, say
 		}
-		p, err := s.plan()
+		p, err := s.uncheckedPlan()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,8 +97,8 @@ func TestSkipFindsWhatLookingFinds(t *testing.T) {
 			t.Fatalf("seed %d: found %v, want %v\n%s", seed, walked, looked, source)
 		}
 		skipped += int(p.Size() - steps)
-		n, ok := p.walker(p.dims, s.Space.constraints, 1<<30).count()
-		for _, c := range p.components(false) {
+		n, ok := p.newGridWalker(p.dims, s.Space.constraints, 1<<30).countAllowed()
+		for _, c := range p.connectedComponents(false) {
 			if len(c.dims) == 0 { // a constraint of constants
 				ok = false
 			}

@@ -38,7 +38,7 @@ func AdviceIn(fix string) (a Advice) {
 
 // add adds a text if it is an entry, and reports whether it is.
 func (a *Advice) add(text string) bool {
-	for key, value := range topLevel([]byte(text)) {
+	for key, value := range topLevelValues([]byte(text)) {
 		if slices.Contains(keyNames, key) {
 			a.keys = append(a.keys, entry{key: key, value: value})
 			return true
@@ -56,35 +56,35 @@ func (a Advice) FollowedBy(source []byte) (followed, byParameters bool) {
 	if len(a.keys)+len(a.parameters) == 0 {
 		return false, false
 	}
-	file := topLevel(source)
+	file := topLevelValues(source)
 	if slices.ContainsFunc(a.keys, func(e entry) bool {
-		return sameNode(file[e.key], e.value) || (e.key != "command" && includes(file[e.key], e.value))
+		return sameNode(file[e.key], e.value) || (e.key != "command" && containsNode(file[e.key], e.value))
 	}) {
 		return true, false
 	}
 	if len(a.parameters) == 0 || !isMapping(file["parameters"]) {
 		return false, false
 	}
-	_, parameters := members(resolve(file["parameters"]))
-	followed = !slices.ContainsFunc(a.parameters, func(e entry) bool { return !includes(parameters[e.key], e.value) })
+	_, parameters := mappingMembers(resolveAlias(file["parameters"]))
+	followed = !slices.ContainsFunc(a.parameters, func(e entry) bool { return !containsNode(parameters[e.key], e.value) })
 	return followed, followed
 }
 
-// includes reports whether a value has everything that part has.
-func includes(whole, part *yaml.Node) bool {
+// containsNode reports whether a value has everything that part has.
+func containsNode(whole, part *yaml.Node) bool {
 	if whole == nil {
 		return false
 	}
-	whole, part = resolve(whole), resolve(part)
+	whole, part = resolveAlias(whole), resolveAlias(part)
 	switch {
 	case isMapping(whole) && isMapping(part):
-		names, wanted := members(part)
-		_, have := members(whole)
-		return !slices.ContainsFunc(names, func(name string) bool { return !includes(have[name], wanted[name]) })
+		names, wanted := mappingMembers(part)
+		_, have := mappingMembers(whole)
+		return !slices.ContainsFunc(names, func(name string) bool { return !containsNode(have[name], wanted[name]) })
 	case whole.Kind == yaml.SequenceNode && part.Kind == yaml.SequenceNode:
-		return !slices.ContainsFunc(part.Content, func(item *yaml.Node) bool { return !includes(whole, item) })
+		return !slices.ContainsFunc(part.Content, func(item *yaml.Node) bool { return !containsNode(whole, item) })
 	case whole.Kind == yaml.SequenceNode:
-		return slices.ContainsFunc(whole.Content, func(item *yaml.Node) bool { return includes(item, part) })
+		return slices.ContainsFunc(whole.Content, func(item *yaml.Node) bool { return containsNode(item, part) })
 	}
 	return sameNode(whole, part)
 }

@@ -17,8 +17,8 @@ import (
 // This file knows common mistakes in sweep files, so that a message can say what to write instead.
 
 var (
-	// foreignKeys maps words that users write to the key that they mean.
-	foreignKeys = map[string]string{
+	// keySynonyms maps words that users write to the key that they mean.
+	keySynonyms = map[string]string{
 		"count":           "run_cap",
 		"max_runs":        "run_cap",
 		"max_trials":      "run_cap",
@@ -56,8 +56,8 @@ var (
 		"checkpoint":      "checkpoints",
 		"continues":       "continue",
 	}
-	// foreignParameterKeys maps other programs' words to the keys that a parameter has here.
-	foreignParameterKeys = map[string]string{
+	// parameterKeySynonyms maps other programs' words to the keys that a parameter has here.
+	parameterKeySynonyms = map[string]string{
 		"low": "min", "lower": "min", "high": "max", "upper": "max", "from": "min", "to": "max",
 		"choices": "values", "options": "values", "list": "values", "grid": "values", "default": "value",
 	}
@@ -74,7 +74,7 @@ var syntaxHints = []struct {
 	hint string
 }{
 	{lazyregexp.New("^\\s*```"), "the file has a Markdown code fence; hint: remove the lines with ```"},
-	{lazyregexp.New("[" + hidden + "]"), "this line has an invisible character, such as a no-break space; hint: retype the line"},
+	{lazyregexp.New("[" + invisibleChars + "]"), "this line has an invisible character, such as a no-break space; hint: retype the line"},
 	{lazyregexp.New(`^\s*//`), "// does not start a comment; hint: use #"},
 	{lazyregexp.New(`"[^"']*\\[A-Za-z]`), "a backslash in double quotes starts an escape sequence; hint: use single quotes"},
 	{lazyregexp.New(`^\s*-[^\s-]`), "a space is missing after the dash of a list item"},
@@ -138,35 +138,35 @@ func (d *decoder) looksLikeParameter(n *yaml.Node) bool {
 	return false
 }
 
-// meantList returns the list that a value is or was meant to be, as one line of YAML: "[1, 2]", "(1, 2)" and "1, 2" all mean [1, 2].
+// intendedList returns the list that a value is or was meant to be, as one line of YAML: "[1, 2]", "(1, 2)" and "1, 2" all mean [1, 2].
 // It returns "" for any other value.
-func meantList(n *yaml.Node) string {
+func intendedList(n *yaml.Node) string {
 	if n.Kind == yaml.SequenceNode {
-		return inLine(n)
+		return formatInline(n)
 	}
 	text := strings.TrimSpace(n.Value)
 	if strings.HasPrefix(text, "(") && strings.HasSuffix(text, ")") {
 		text = strings.NewReplacer("(", "[", ")", "]").Replace(text)
 	}
-	if list := nodeOf("[" + text + "]"); list.Kind == yaml.SequenceNode && len(list.Content) > 1 {
-		return inLine(list)
+	if list := parseNode("[" + text + "]"); list.Kind == yaml.SequenceNode && len(list.Content) > 1 {
+		return formatInline(list)
 	} else if len(list.Content) == 1 && list.Content[0].Kind == yaml.SequenceNode {
-		return inLine(list.Content[0])
+		return formatInline(list.Content[0])
 	}
 	return ""
 }
 
-// notChosen reports an error for a parameter that does not say how it is chosen.
-func (d *decoder) notChosen(name string, e entry) {
+// reportMalformedParameter reports an error for a parameter that does not say how it is chosen.
+func (d *decoder) reportMalformedParameter(name string, e entry) {
 	switch {
 	case isNull(e.value):
 		d.errorf(e.at, "parameter %q is empty; hint: write %s: {values: [1, 2]}, or indent the lines that belong to it", name, name)
 	case strings.HasSuffix("."+name, ".value"), strings.HasSuffix("."+name, ".values"), strings.HasSuffix("."+name, ".min"), strings.HasSuffix("."+name, ".max"):
 		d.errorf(e.at, "%s is at the level of the parameters; hint: indent it below the parameter that it belongs to", e.key)
-	case meantList(e.value) != "":
-		d.errorf(e.value, "parameter %q must be a mapping; hint: write %s: {values: %s}", name, name, meantList(e.value))
+	case intendedList(e.value) != "":
+		d.errorf(e.value, "parameter %q must be a mapping; hint: write %s: {values: %s}", name, name, intendedList(e.value))
 	default:
-		d.errorf(e.value, "parameter %q must be a mapping; hint: write %s: {value: %s}", name, name, inLine(e.value))
+		d.errorf(e.value, "parameter %q must be a mapping; hint: write %s: {value: %s}", name, name, formatInline(e.value))
 	}
 }
 
@@ -178,11 +178,11 @@ var (
 	argsVariant = lazyregexp.New(`\$\{args_\w+\}`)
 )
 
-// commandList returns the YAML list that runs a command that was written as one string. program is the file's key of that name.
-func commandList(command, program string) string {
+// commandAsYAMLList returns the YAML list that runs a command that was written as one string. program is the file's key of that name.
+func commandAsYAMLList(command, program string) string {
 	command = strings.TrimSpace(command)
-	if list := nodeOf(command); strings.HasPrefix(command, "[") && list.Kind == yaml.SequenceNode {
-		return inLine(list)
+	if list := parseNode(command); strings.HasPrefix(command, "[") && list.Kind == yaml.SequenceNode {
+		return formatInline(list)
 	}
 	if shellSyntax().MatchString(command) {
 		shell, args := "sh", ""
@@ -204,12 +204,12 @@ func commandList(command, program string) string {
 	return "[" + strings.Join(words, ", ") + "]"
 }
 
-// foreignFormat explains a file without any key of a sweep file; empty if there is one, or almost.
-func foreignFormat(entries []entry) string {
+// explainNonSweepFile explains a file without any key of a sweep file; empty if there is one, or almost.
+func explainNonSweepFile(entries []entry) string {
 	var keys []string
 	for _, e := range entries {
-		isSynonym := foreignKeys[e.key] != "" && e.key != "params" && e.key != "direction" && e.key != "n_trials"
-		if e.key == "sweep" || isSynonym || withoutEffect[e.key] != "" ||
+		isSynonym := keySynonyms[e.key] != "" && e.key != "params" && e.key != "direction" && e.key != "n_trials"
+		if e.key == "sweep" || isSynonym || unsupportedWandbKeys[e.key] != "" ||
 			suggest.Nearest(e.key, keyNames) != "" || slices.Contains(keyNames, e.key) {
 			return ""
 		}

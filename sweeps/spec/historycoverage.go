@@ -17,8 +17,8 @@ func (h History) Lost() bool { return 2*h.Usable < h.Finished }
 
 // History checks which trials of another sweep, or of an earlier version of the file, lie in the search space and have a result.
 func (p *Plan) History(trials []*sweeps.Trial) (h History) {
-	axes, space := p.spec.Space.axes()
-	reasons, most := map[string]int{}, 0
+	axes, space := p.spec.Space.searchAxes()
+	reasons, maxCount := map[string]int{}, 0
 	for _, t := range trials {
 		if t.State != sweeps.TrialFinished || p.spec.IsBaseline(t.Params) {
 			continue
@@ -27,7 +27,7 @@ func (p *Plan) History(trials []*sweeps.Trial) (h History) {
 		why := "other conditional parameters"
 		if !p.hasResult(t) {
 			why = "no value of " + p.spec.Objective.Name
-		} else if _, inside := p.locate(axes, space, t.Params); inside {
+		} else if _, inside := p.pointOf(axes, space, t.Params); inside {
 			h.Usable++
 			continue
 		}
@@ -36,7 +36,7 @@ func (p *Plan) History(trials []*sweeps.Trial) (h History) {
 			if x, ok := a.coordinate(q, t.Params); ok && (space[i].Choices > 0 || !(x < space[i].Low || x > space[i].High)) {
 				continue
 			}
-			if _, has := t.Params.Get(q.name()); has || q.couples != nil {
+			if _, has := t.Params.Get(q.name()); has || q.zipMembers != nil {
 				why = fmt.Sprintf("a value of %s outside the search space", q.name())
 			} else {
 				why = "no parameter " + q.name()
@@ -44,12 +44,12 @@ func (p *Plan) History(trials []*sweeps.Trial) (h History) {
 			break
 		}
 		reasons[why]++
-		if reasons[why] > most {
-			most = reasons[why]
-			if most == 1 {
+		if reasons[why] > maxCount {
+			maxCount = reasons[why]
+			if maxCount == 1 {
 				h.Why = "1 trial has " + why
 			} else {
-				h.Why = fmt.Sprintf("%d trials have %s", most, why)
+				h.Why = fmt.Sprintf("%d trials have %s", maxCount, why)
 			}
 		}
 	}

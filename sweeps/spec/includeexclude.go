@@ -19,22 +19,22 @@ import (
 // given parameters are fixed. The indices of these grids come after those of the file's own points, which stay as
 // they are. Methods other than grid begin with the points of include: see initialtrials.go.
 
-// given is a parameter with a value in a partial point.
-type given struct {
+// paramValue is a parameter with a value in a partial point.
+type paramValue struct {
 	param int // in Space.params
 	value any
 	node  *yaml.Node
 }
 
-// partials decodes the partial points of exclude or include.
-func (d *decoder) partials(s *Spec, n *yaml.Node, key string) (points [][]given, at []*yaml.Node) {
+// decodePartialPoints decodes the partial points of exclude or include.
+func (d *decoder) decodePartialPoints(s *Spec, n *yaml.Node, key string) (points [][]paramValue, at []*yaml.Node) {
 	if n.Kind != yaml.SequenceNode {
-		d.errorf(n, "%s must be a list of configurations, as in %s: [{lr: 0.1, optimizer: sgd}], not %s", key, key, describe(n))
+		d.errorf(n, "%s must be a list of configurations, as in %s: [{lr: 0.1, optimizer: sgd}], not %s", key, key, describeNode(n))
 		return nil, nil
 	}
 	for _, item := range n.Content {
-		item = resolve(item)
-		if point, ok := d.partial(s, item, "", key); ok && len(point) > 0 {
+		item = resolveAlias(item)
+		if point, ok := d.decodePartialPoint(s, item, "", key); ok && len(point) > 0 {
 			points, at = append(points, point), append(at, item)
 		} else if ok {
 			d.errorf(item, "%s: the configuration is empty; hint: add a parameter, as in %s: [{lr: 0.1}]", key, key)
@@ -43,19 +43,19 @@ func (d *decoder) partials(s *Spec, n *yaml.Node, key string) (points [][]given,
 	return points, at
 }
 
-// partial decodes a partial point, or the part of it that is in a group.
-func (d *decoder) partial(s *Spec, n *yaml.Node, group, key string) (point []given, ok bool) {
-	entries, ok := d.entries(n, "an item of "+key)
+// decodePartialPoint decodes a partial point, or the part of it that is in a group.
+func (d *decoder) decodePartialPoint(s *Spec, n *yaml.Node, group, key string) (point []paramValue, ok bool) {
+	entries, ok := d.decodeMapping(n, "an item of "+key)
 	for _, e := range entries {
 		name := group + e.key
-		i := slices.IndexFunc(s.Space.params, func(p *param) bool { return p.couples == nil && p.name() == name })
+		i := slices.IndexFunc(s.Space.params, func(p *param) bool { return p.zipMembers == nil && p.name() == name })
 		if i >= 0 {
-			v, good := d.value(e.value)
-			point, ok = append(point, given{i, sweeps.Whole(v), e.value}), ok && good
+			v, good := d.decodeValue(e.value)
+			point, ok = append(point, paramValue{i, sweeps.Whole(v), e.value}), ok && good
 			continue
 		}
 		if e.value.Kind == yaml.MappingNode && slices.ContainsFunc(s.Space.names(), func(p string) bool { return strings.HasPrefix(p, name+".") }) {
-			inner, good := d.partial(s, e.value, name+".", key)
+			inner, good := d.decodePartialPoint(s, e.value, name+".", key)
 			point, ok = append(point, inner...), ok && good
 			continue
 		}
@@ -65,82 +65,82 @@ func (d *decoder) partial(s *Spec, n *yaml.Node, group, key string) (point []giv
 	return point, ok
 }
 
-// exclude makes a constraint of each point that must not run.
-func (d *decoder) exclude(s *Spec, n *yaml.Node) {
-	points, at := d.partials(s, n, "exclude")
+// decodeExclude makes a constraint of each point that must not run.
+func (d *decoder) decodeExclude(s *Spec, n *yaml.Node) {
+	points, at := d.decodePartialPoints(s, n, "exclude")
 	groups := map[string]*expression{} // by their parameters
 	for k, point := range points {
-		slices.SortStableFunc(point, func(a, b given) int { return cmp.Compare(a.param, b.param) })
-		x := &expression{match: point, at: placeOf(at[k])}
+		slices.SortStableFunc(point, func(a, b paramValue) int { return cmp.Compare(a.param, b.param) })
+		x := &expression{excludedValues: point, at: positionOf(at[k])}
 		var texts []string
 		for _, g := range point {
 			p := s.Space.params[g.param]
 			texts = append(texts, p.name()+": "+shorten(sweeps.FormatValue(g.value)))
-			x.refers = append(x.refers, g.param)
+			x.inputParams = append(x.inputParams, g.param)
 			if p.when != nil {
-				x.refers = append(x.refers, p.when.refers...)
+				x.inputParams = append(x.inputParams, p.when.inputParams...)
 			}
-			if !p.has(g.value) {
+			if !p.mayHaveValue(g.value) {
 				d.warnf(g.node, "exclude: no trial has %s = %s", p.name(), shorten(sweeps.FormatValue(g.value)))
 			}
 		}
 		x.source = "{" + strings.Join(texts, ", ") + "}"
-		x.owner = "exclude " + x.source
+		x.subject = "exclude " + x.source
 		var key []byte
 		for _, g := range point {
 			key = append(sweeps.AppendPoint(key, g.value), 0)
 		}
-		params := fmt.Sprint(x.refers)
+		params := fmt.Sprint(x.inputParams)
 		group := groups[params]
 		if group == nil {
 			first := *x
-			first.points = map[string]*expression{}
+			first.exclusions = map[string]*expression{}
 			group = &first
 			groups[params] = group
 			s.Space.constraints = append(s.Space.constraints, group)
 		} else {
-			group.owner, group.source = "exclude", "exclude"
+			group.subject, group.source = "exclude", "exclude"
 		}
-		group.points[string(key)] = x
+		group.exclusions[string(key)] = x
 	}
 }
 
-// has reports whether the parameter may have a value, as far as lists and ranges tell.
-func (p *param) has(v any) bool {
+// mayHaveValue reports whether the parameter may have a value, as far as lists and ranges tell.
+func (p *param) mayHaveValue(v any) bool {
 	switch {
-	case p.dist == Constant, p.dist == Categorical, p.dist == Weighted, p.row != nil:
+	case p.dist == Constant, p.dist == Categorical, p.dist == Weighted, p.zipRow != nil:
 		values := p.values
-		if p.row != nil {
+		if p.zipRow != nil {
 			values = p.distinct
 		}
-		return slices.ContainsFunc(values, func(w any) bool { return same(sweeps.Whole(w), v) })
+		return slices.ContainsFunc(values, func(w any) bool { return identicalValues(sweeps.Whole(w), v) })
 	case p.dist == IntUniform:
 		i, whole := v.(int64)
-		return whole && i >= p.ilo && i <= p.ihi
+		return whole && i >= p.intLo && i <= p.intHi
 	}
 	return true
 }
 
-// excluding returns the point of exclude that excludes the current point, if the constraint has several.
-func (e *evaluator) excluding(x *expression) *expression {
-	if x.points == nil {
+// matchingExclusion returns the point of exclude that excludes the current point, if the constraint has several.
+func (e *evaluator) matchingExclusion(x *expression) *expression {
+	if x.exclusions == nil {
 		return x
 	}
 	e.key = e.key[:0]
-	for _, g := range x.match {
-		if !e.known[g.param] {
+	for _, g := range x.excludedValues {
+		if !e.isKnown[g.param] {
 			return nil
 		}
 		e.key = append(sweeps.AppendPoint(e.key, sweeps.Whole(e.values[g.param])), 0)
 	}
-	return x.points[string(e.key)]
+	return x.exclusions[string(e.key)]
 }
 
 // matches reports whether the current point has the values of a partial point. A parameter that is absent has no
 // value.
-func (e *evaluator) matches(point []given) (bool, error) {
+func (e *evaluator) matches(point []paramValue) (bool, error) {
 	for _, g := range point {
-		if !e.known[g.param] || !same(sweeps.Whole(e.values[g.param]), g.value) {
+		if !e.isKnown[g.param] || !identicalValues(sweeps.Whole(e.values[g.param]), g.value) {
 			return false, nil
 		}
 	}
@@ -154,13 +154,13 @@ func (e *evaluator) matches(point []given) (bool, error) {
 	return true, nil
 }
 
-// include decodes the points that run in addition to a grid, or with which another method begins.
-func (d *decoder) include(s *Spec, n, root *yaml.Node) {
+// decodeInclude decodes the points that run in addition to a grid, or with which another method begins.
+func (d *decoder) decodeInclude(s *Spec, n, root *yaml.Node) {
 	if s.Unique && s.Method != Grid {
 		d.errorf(n, "include cannot be combined with unique: true, which chooses its own order of configurations; hint: remove one of them")
 		return
 	}
-	points, at := d.partials(s, n, "include")
+	points, at := d.decodePartialPoints(s, n, "include")
 	if s.RunCap > 0 && s.Method != Grid && int64(len(points)) > s.RunCap/int64(max(s.Repeat, 1)) {
 		d.warnf(n, "include has %d configurations, but run_cap ends the sweep before all of them have run", len(points))
 	}
@@ -168,34 +168,34 @@ func (d *decoder) include(s *Spec, n, root *yaml.Node) {
 		return
 	}
 	for k, point := range points {
-		inner := &decoder{file: d.file, lines: d.lines, fixed: map[string]*yaml.Node{}}
+		inner := &decoder{file: d.file, lines: d.lines, fixedValues: map[string]*yaml.Node{}}
 		for _, g := range point {
 			if s.Budget != nil && g.param == s.Budget.param {
 				d.errorf(g.node, "include: method %s chooses %s itself, because it is the budget; hint: remove it from this item", s.Method, s.Budget.Parameter)
 			}
-			inner.fixed[s.Space.params[g.param].name()] = g.node
-			if p := s.Space.params[g.param]; !p.has(g.value) {
-				p.included = append(p.included, g.value)
+			inner.fixedValues[s.Space.params[g.param].name()] = g.node
+			if p := s.Space.params[g.param]; !p.mayHaveValue(g.value) {
+				p.includeValues = append(p.includeValues, g.value)
 			}
 		}
 		if len(d.errs) > 0 {
 			return
 		}
-		block := inner.spec(s.source, root)
+		block := inner.decodeSpec(s.source, root)
 		for _, e := range inner.errs {
 			d.errorf(at[k], "include: %s", e.Message)
 		}
-		block.places.keys["include"] = placeOf(at[k])
+		block.positions.keys["include"] = positionOf(at[k])
 		s.Include = append(s.Include, block)
 	}
 }
 
-// withFixed removes the groups of zip whose parameters have a fixed value from a point of include.
-func (d *decoder) withFixed(groups []coupling) []coupling {
-	return slices.DeleteFunc(groups, func(g coupling) bool {
+// withoutFixedZipGroups removes the groups of zip whose parameters have a fixed value from a point of include.
+func (d *decoder) withoutFixedZipGroups(groups []zipGroup) []zipGroup {
+	return slices.DeleteFunc(groups, func(g zipGroup) bool {
 		fixed := 0
 		for _, name := range g.names {
-			if d.fixed[name] != nil {
+			if d.fixedValues[name] != nil {
 				fixed++
 			}
 		}
@@ -206,49 +206,49 @@ func (d *decoder) withFixed(groups []coupling) []coupling {
 	})
 }
 
-// includes makes the plans of the file's include. Their indices come after those of the grid.
-func (p *Plan) includes() error {
+// planIncludes makes the plans of the file's include. Their indices come after those of the grid.
+func (p *Plan) planIncludes() error {
 	for _, block := range p.spec.Include {
-		q, err := block.plan()
+		q, err := block.uncheckedPlan()
 		if err != nil {
 			return err
 		}
 		if q.size > maxIndex-p.end {
-			return p.spec.errorAt(block.places.keys["include"], "include adds too many configurations; hint: specify values for more parameters")
+			return p.spec.errorAt(block.positions.keys["include"], "include adds too many configurations; hint: specify values for more parameters")
 		}
 		q.shift, p.end = p.end, p.end+q.size
-		p.fixing.add(len(p.more), q)
-		p.more = append(p.more, q)
+		p.includeIndex.add(len(p.subplans), q)
+		p.subplans = append(p.subplans, q)
 	}
 	return nil
 }
 
 const maxIndex = 1<<63 - 1
 
-// block returns the number of the included grid that an index belongs to.
-func (p *Plan) block(i int64) int {
-	return sort.Search(len(p.more), func(k int) bool { return i < p.more[k].shift+p.more[k].size })
+// subplanIndex returns the number of the included grid that an index belongs to.
+func (p *Plan) subplanIndex(i int64) int {
+	return sort.Search(len(p.subplans), func(k int) bool { return i < p.subplans[k].shift+p.subplans[k].size })
 }
 
-// included computes a trial that include adds. The trial is excluded if the grid, or an earlier item of include, has
+// includedTrialAt computes a trial that include adds. The trial is excluded if the grid, or an earlier item of include, has
 // its point.
-func (p *Plan) included(i int64) (sweeps.Planned, error) {
-	k := p.block(i)
-	q := p.more[k]
+func (p *Plan) includedTrialAt(i int64) (sweeps.Planned, error) {
+	k := p.subplanIndex(i)
+	q := p.subplans[k]
 	planned, err := q.At(i - q.shift)
 	planned.Index = i
 	if err != nil {
 		return planned, err
 	}
-	for _, b := range append([]int{-1}, p.fixing.find(planned.Params)...) {
+	for _, b := range append([]int{-1}, p.includeIndex.find(planned.Params)...) {
 		before := p
 		if b >= k {
 			break
 		} else if b >= 0 {
-			before = p.more[b]
+			before = p.subplans[b]
 		}
-		if number, is := before.find(planned.Params); is {
-			if _, err := before.own(number*before.repeat + i%before.repeat); err == nil {
+		if number, ok := before.findGridPoint(planned.Params); ok {
+			if _, err := before.baseTrialAt(number*before.repeat + i%before.repeat); err == nil {
 				return planned, fmt.Errorf("trial %d of sweep %s: %w: the grid already has this configuration", i, p.spec.Name, sweeps.ErrExcluded)
 			}
 		}
@@ -256,14 +256,14 @@ func (p *Plan) included(i int64) (sweeps.Planned, error) {
 	return planned, nil
 }
 
-// fixing finds the items of include by the values that they fix, because a file may have thousands of items.
-type fixing struct {
+// includeIndex finds the items of include by the values that they fix, because a file may have thousands of items.
+type includeIndex struct {
 	names [][]string       // the sets of parameters that items fix
 	items map[string][]int // by the names and values of an item, in the file's order
 	count int
 }
 
-func (f *fixing) add(item int, q *Plan) {
+func (f *includeIndex) add(item int, q *Plan) {
 	var names []string
 	values := sweeps.Params{}
 	for _, c := range q.spec.Space.params {
@@ -278,15 +278,15 @@ func (f *fixing) add(item int, q *Plan) {
 	if f.items == nil {
 		f.items = map[string][]int{}
 	}
-	key, _ := keyOf(names, values)
+	key, _ := valuesKey(names, values)
 	f.items[key] = append(f.items[key], item)
 	f.count++
 }
 
 // find returns the items that may have a point with these parameters, in the file's order.
-func (f *fixing) find(params sweeps.Params) (items []int) {
+func (f *includeIndex) find(params sweeps.Params) (items []int) {
 	for _, names := range f.names {
-		key, whole := keyOf(names, params)
+		key, whole := valuesKey(names, params)
 		if !whole { // an absent parameter agrees with every value
 			items = make([]int, f.count)
 			for i := range items {
@@ -300,8 +300,8 @@ func (f *fixing) find(params sweeps.Params) (items []int) {
 	return items
 }
 
-// keyOf returns the names and values of parameters as a text. The text is whole if none of the parameters is absent.
-func keyOf(names []string, params sweeps.Params) (key string, whole bool) {
+// valuesKey returns the names and values of parameters as a text. The text is whole if none of the parameters is absent.
+func valuesKey(names []string, params sweeps.Params) (key string, whole bool) {
 	var b []byte
 	for _, name := range names {
 		v, has := params.Get(name)
@@ -313,20 +313,20 @@ func keyOf(names []string, params sweeps.Params) (key string, whole bool) {
 	return string(b), true
 }
 
-// find returns the number of the point with these parameters, even if a constraint excludes the point.
-func (p *Plan) find(params sweeps.Params) (number int64, is bool) {
+// findGridPoint returns the number of the point with these parameters, even if a constraint excludes the point.
+func (p *Plan) findGridPoint(params sweeps.Params) (number int64, is bool) {
 	for _, d := range p.dims {
 		q, digit := p.spec.Space.params[d.param], int64(-1)
-		if q.couples != nil {
-			row, ok := q.rowOf(params)
+		if q.zipMembers != nil {
+			row, ok := q.findZipRow(params)
 			if !ok {
 				return 0, false
 			}
 			digit = int64(row)
 		} else if v, has := params.Get(q.name()); !has {
 			digit = 0 // an absent parameter has its first value in the grid
-		} else if i, whole := v.(int64); whole && q.dist == IntUniform && q.has(v) {
-			digit = i - q.ilo
+		} else if i, whole := v.(int64); whole && q.dist == IntUniform && q.mayHaveValue(v) {
+			digit = i - q.intLo
 		} else if q.dist != IntUniform {
 			for k := range d.size {
 				if equalValues(q.gridValue(k), v) {
@@ -347,7 +347,7 @@ func (p *Plan) find(params sweeps.Params) (number int64, is bool) {
 			}
 		}
 	}
-	return p.first.number(number), true
+	return p.first.positionOf(number), true
 }
 
 // maxCounted is up to how many points are computed one by one to count the new ones among them.
@@ -355,10 +355,10 @@ const maxCounted = 10_000
 
 // countIncluded adds the points of include to a count.
 func (p *Plan) countIncluded(n *Count) {
-	for _, q := range p.more {
+	for _, q := range p.subplans {
 		if q.size <= maxCounted {
 			for i := range q.size {
-				if _, err := p.included(q.shift + i); err == nil {
+				if _, err := p.includedTrialAt(q.shift + i); err == nil {
 					n.Trials++
 				}
 			}

@@ -6,12 +6,12 @@ import (
 	"swath/sweeps"
 )
 
-// editing is how an edit of a submitted sweep may change a key.
-type editing int
+// editPolicy is how an edit of a submitted sweep may change a key.
+type editPolicy int
 
 const (
-	// fixed keys define what a trial is, so another value makes another sweep.
-	fixed editing = iota
+	// immutable keys define what a trial is, so another value makes another sweep.
+	immutable editPolicy = iota
 	// editable keys control how trials are run, measured and ranked. They may change at any time.
 	editable
 	// replans marks the keys that define the configurations. Trials that have not started come from the edited file.
@@ -26,7 +26,7 @@ const anyVersion sweeps.Feature = ""
 // fileKey is a top-level key of a sweep file.
 type fileKey struct {
 	name string
-	edit editing
+	edit editPolicy
 	// changesResults is set if the key decides the result of a trial with given parameters. The trial's ID or [Spec.ReuseKey]
 	// must then cover it, or reuse would return wrong results.
 	changesResults bool
@@ -39,7 +39,7 @@ type fileKey struct {
 var fileKeys = []fileKey{
 	{"name", editable, false, anyVersion, anyVersion},
 	{"description", editable, false, anyVersion, anyVersion},
-	{"method", fixed, false, anyVersion, anyVersion},
+	{"method", immutable, false, anyVersion, anyVersion},
 	{"metric", editable, false, anyVersion, anyVersion},
 	{"metrics", editable, true, anyVersion, anyVersion},
 	{"parameters", replans, false, anyVersion, anyVersion},
@@ -53,21 +53,21 @@ var fileKeys = []fileKey{
 	{"max_concurrent_trials", editable, false, "max_concurrent_trials", anyVersion},
 	{"max_failures", editable, false, "max_failures", anyVersion},
 	{"repeat", replans, false, anyVersion, anyVersion},
-	{"seed", fixed, false, anyVersion, anyVersion},
-	{"trainer", fixed, true, anyVersion, anyVersion},
-	{"program", fixed, true, anyVersion, anyVersion},
-	{"command", fixed, true, anyVersion, anyVersion},
+	{"seed", immutable, false, anyVersion, anyVersion},
+	{"trainer", immutable, true, anyVersion, anyVersion},
+	{"program", immutable, true, anyVersion, anyVersion},
+	{"command", immutable, true, anyVersion, anyVersion},
 	{"code", editable, false, "code", "code"},
 	{"setup", editable, false, "setup", "setup"},
 	{"warm", editable, false, anyVersion, anyVersion}, // a worker without it is only slower
-	{"data", fixed, false, sweeps.FeatureData, sweeps.FeatureData},
-	{"settings", fixed, true, sweeps.FeatureSettings, sweeps.FeatureSettings},
-	{"outputs", fixed, true, sweeps.FeatureOutputs, sweeps.FeatureOutputs},
+	{"data", immutable, false, sweeps.FeatureData, sweeps.FeatureData},
+	{"settings", immutable, true, sweeps.FeatureSettings, sweeps.FeatureSettings},
+	{"outputs", immutable, true, sweeps.FeatureOutputs, sweeps.FeatureOutputs},
 	{"resume", editable, false, sweeps.FeatureOutputs, anyVersion}, // it applies only with outputs
-	{"env", fixed, true, anyVersion, anyVersion},
+	{"env", immutable, true, anyVersion, anyVersion},
 	{"resources", editable, false, anyVersion, anyVersion},
 	{"requires", editable, false, anyVersion, anyVersion},
-	{"train_time", fixed, true, "train_time", sweeps.FeatureTasks}, // the time limit is sent with each attempt
+	{"train_time", immutable, true, "train_time", sweeps.FeatureTasks}, // the time limit is sent with each attempt
 	{"timeout", editable, false, anyVersion, anyVersion},
 	{"silence_timeout", editable, false, "silence_timeout", "silence_timeout"},
 	{"grace", editable, false, "grace", "grace"},
@@ -77,20 +77,20 @@ var fileKeys = []fileKey{
 	{"priority", editable, false, anyVersion, anyVersion},
 	{"time_limit", editable, false, anyVersion, anyVersion},
 	{"checkpoints", editable, false, anyVersion, anyVersion},
-	{"continue", fixed, false, anyVersion, anyVersion},
+	{"continue", immutable, false, anyVersion, anyVersion},
 	{"reuse", editable, false, anyVersion, anyVersion},
-	{"unique", fixed, false, "unique", anyVersion},
+	{"unique", immutable, false, "unique", anyVersion},
 	{"baseline", replans, false, "baseline", anyVersion},
 	{"patience", editable, false, "patience", anyVersion},
 	{"early_terminate", editable, false, "early_terminate", anyVersion},
 	{"warm_start", editOnly, false, "warm_start", anyVersion},
 	{"after", editable, false, "after", anyVersion},
 	{"notify", editable, false, "notify", anyVersion},
-	{"budget", fixed, false, "budget", anyVersion},
+	{"budget", immutable, false, "budget", anyVersion},
 	{"claims", editable, false, anyVersion, anyVersion}, // only clients read claims and labels
 	{"labels", editable, false, anyVersion, anyVersion},
 	{"settle", editable, false, "settle", anyVersion},
-	{"define_by_run", fixed, true, sweeps.FeatureDefineByRun, sweeps.FeatureDefineByRun},
+	{"define_by_run", immutable, true, sweeps.FeatureDefineByRun, sweeps.FeatureDefineByRun},
 }
 
 // ignoredKeys are keys of W&B that have no meaning here but are common in existing files. They are accepted with any value.

@@ -16,7 +16,7 @@ func TestKeyTable(t *testing.T) {
 		"priority", "checkpoints", "continue"}
 	decode := func(source string) *Spec {
 		d := &decoder{file: "s.yaml"}
-		return d.spec([]byte(source), d.document([]byte(source))) // an example may not fit the rest of the file
+		return d.decodeSpec([]byte(source), d.parseDocument([]byte(source))) // an example may not fit the rest of the file
 	}
 	const base = "method: random\nprogram: base.py\nparameters: {epochs: {values: [1, 2]}}\n"
 	example := regexp.MustCompile("Example: `([^`]+)`")
@@ -27,7 +27,7 @@ func TestKeyTable(t *testing.T) {
 					t.Errorf("sweeps.Features lacks %q", f)
 				}
 			}
-			m := example.FindStringSubmatch(keysOfFile()[k.name].about)
+			m := example.FindStringSubmatch(fileKeyDocs()[k.name].description)
 			if m == nil {
 				t.Fatal("schema.go has no example")
 			}

@@ -20,9 +20,9 @@ var labelKeys = []string{"text", "unit", "factor"}
 
 // Of returns the label with its unit, and the factor of the values. A name without a label stands for itself.
 func (l Labels) Of(name string) (text string, factor float64) {
-	label, is := l[strings.TrimPrefix(name, "best.")]
+	label, ok := l[strings.TrimPrefix(name, "best.")]
 	switch {
-	case !is:
+	case !ok:
 		return name, 1
 	case label.Unit != "":
 		return label.Text + " (" + label.Unit + ")", label.Factor
@@ -40,27 +40,27 @@ func (l Labels) Each(names string) string {
 	return strings.Join(list, ", ")
 }
 
-// labels decodes the labels key. Mistakes are warnings, because no trial depends on a label, and earlier versions took any value.
-func (d *decoder) labels(s *Spec, n *yaml.Node) Labels {
+// decodeLabels decodes the labels key. Mistakes are warnings, because no trial depends on a label, and earlier versions took any value.
+func (d *decoder) decodeLabels(s *Spec, n *yaml.Node) Labels {
 	before := len(d.errs)
-	entries, _ := d.entries(n, "labels")
+	entries, _ := d.decodeMapping(n, "labels")
 	found := Labels{}
 	for _, e := range entries {
 		label := Label{Text: e.key, Factor: 1}
 		if e.value.Kind != yaml.MappingNode {
-			label.Text, _ = d.word(e.value, "the label of "+e.key)
+			label.Text, _ = d.decodeNonEmptyString(e.value, "the label of "+e.key)
 			found[e.key] = label
 			continue
 		}
-		parts, _ := d.entries(e.value, "the label of "+e.key)
+		parts, _ := d.decodeMapping(e.value, "the label of "+e.key)
 		for _, part := range parts {
 			switch part.key {
 			case "text":
-				label.Text, _ = d.word(part.value, "text")
+				label.Text, _ = d.decodeNonEmptyString(part.value, "text")
 			case "unit":
-				label.Unit, _ = d.word(part.value, "unit")
+				label.Unit, _ = d.decodeNonEmptyString(part.value, "unit")
 			case "factor":
-				x, ok := d.number(part.value, "factor")
+				x, ok := d.decodeNumber(part.value, "factor")
 				label.Factor = x.f
 				switch {
 				case ok && !(x.f > 0):
@@ -69,13 +69,13 @@ func (d *decoder) labels(s *Spec, n *yaml.Node) Labels {
 					d.errorf(part.value, "factor applies only to metrics; parameter values are always shown unscaled")
 				}
 			default:
-				d.unknownKey(part, "a label", labelKeys)
+				d.reportUnknownKey(part, "a label", labelKeys)
 			}
 		}
 		found[e.key] = label
 	}
 	if len(d.errs) > before {
-		d.downgrade(before, "")
+		d.downgradeToWarnings(before, "")
 		return nil
 	}
 	return found

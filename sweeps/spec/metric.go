@@ -13,13 +13,13 @@ import (
 	"swath/sweeps"
 )
 
-// metric decodes the sweep's objective and the value to reach, and returns where the name stands. For a sweep that
+// decodeMetric decodes the sweep's objective and the value to reach, and returns where the name stands. For a sweep that
 // does not search, mistakes are only warnings, because W&B runs such a sweep.
-func (d *decoder) metric(n *yaml.Node, searches bool) (o sweeps.Objective, goal *float64, at place) {
-	o, at = sweeps.Objective{Goal: sweeps.Minimize}, placeOf(n)
+func (d *decoder) decodeMetric(n *yaml.Node, searches bool) (o sweeps.Objective, goal *float64, at position) {
+	o, at = sweeps.Objective{Goal: sweeps.Minimize}, positionOf(n)
 	if n.Kind == yaml.ScalarNode && !searches {
-		o.Name, _ = d.word(n, "metric")
-		d.warnf(n, "metric has no goal, and is minimized; hint: write metric: {name: %s, goal: %s}", inLine(n), cmp.Or(d.foreignGoal, usualGoal(n.Value)))
+		o.Name, _ = d.decodeNonEmptyString(n, "metric")
+		d.warnf(n, "metric has no goal, and is minimized; hint: write metric: {name: %s, goal: %s}", formatInline(n), cmp.Or(d.foreignGoal, defaultGoal(n.Value)))
 		return o, goal, at
 	}
 	if n.Kind == yaml.SequenceNode && !searches {
@@ -27,10 +27,10 @@ func (d *decoder) metric(n *yaml.Node, searches bool) (o sweeps.Objective, goal 
 		return o, goal, at
 	}
 	if n.Kind == yaml.ScalarNode {
-		d.errorf(n, "metric must have a name and a goal; hint: write metric: {name: %s, goal: %s}", inLine(n), cmp.Or(d.foreignGoal, usualGoal(n.Value)))
+		d.errorf(n, "metric must have a name and a goal; hint: write metric: {name: %s, goal: %s}", formatInline(n), cmp.Or(d.foreignGoal, defaultGoal(n.Value)))
 		return o, goal, at
 	}
-	entries, ok := d.entries(n, "metric")
+	entries, ok := d.decodeMapping(n, "metric")
 	if !ok {
 		return o, goal, at
 	}
@@ -44,33 +44,33 @@ func (d *decoder) metric(n *yaml.Node, searches bool) (o sweeps.Objective, goal 
 				d.warnf(e.at, "metric has no name, so the sweep has no objective")
 				continue
 			}
-			o.Name, _ = d.word(e.value, "the metric's name")
-			at = placeOf(e.value)
+			o.Name, _ = d.decodeNonEmptyString(e.value, "the metric's name")
+			at = positionOf(e.value)
 			if !searches {
-				d.downgrade(mistakes, "the sweep has no objective: ")
+				d.downgradeToWarnings(mistakes, "the sweep has no objective: ")
 			}
 		case "goal":
 			if !isNull(e.value) {
-				o.Goal = d.goal(e.value)
+				o.Goal = d.decodeGoal(e.value)
 			}
 		case "impute", "impute_while_running":
-			if text, _ := d.text(e.value, "metric."+e.key); text != "worst" && text != "false" {
+			if text, _ := d.decodeString(e.value, "metric."+e.key); text != "worst" && text != "false" {
 				d.warnf(e.at, "metric.%s has no effect: a failed trial counts as the worst result, and a running trial as the model's prediction", e.key)
 			}
 		case "target":
-			if target, ok := d.number(e.value, "metric.target"); ok {
+			if target, ok := d.decodeNumber(e.value, "metric.target"); ok {
 				goal = &target.f
 			}
 			if !searches {
-				d.downgrade(mistakes, "the sweep has no target: ")
+				d.downgradeToWarnings(mistakes, "the sweep has no target: ")
 			}
-		case "expr", "last", "mean": // see objectiveRule
+		case "expr", "last", "mean": // see decodeObjectiveRule
 		case "pattern":
 			d.errorf(e.at, "pattern belongs in metrics, not in metric; hint: write metrics: [{name: %s, pattern: …}]", cmp.Or(o.Name, "loss"))
 		default:
 			if slices.Contains(goalKeys, e.key) && goalIn(e) != "" {
-				name := cmp.Or(valueOf(entries, "name"), nodeOf("NAME"))
-				d.warnf(e.at, "metric.%s has no effect; hint: write metric: {name: %s, goal: %s}", e.key, inLine(name), goalIn(e))
+				name := cmp.Or(valueOf(entries, "name"), parseNode("NAME"))
+				d.warnf(e.at, "metric.%s has no effect; hint: write metric: {name: %s, goal: %s}", e.key, formatInline(name), goalIn(e))
 				continue
 			}
 			near := suggest.Closest(e.key, metricKeys)
@@ -79,9 +79,9 @@ func (d *decoder) metric(n *yaml.Node, searches bool) (o sweeps.Objective, goal 
 				d.warnf(e.at, "metric.%s has no effect; hint: the keys of metric are name, goal, target, last, mean and expr", e.key)
 				continue
 			}
-			d.unknownKey(e, "metric", metricKeys)
+			d.reportUnknownKey(e, "metric", metricKeys)
 			if !searches {
-				d.downgrade(mistakes, "")
+				d.downgradeToWarnings(mistakes, "")
 			}
 		}
 	}
@@ -98,25 +98,25 @@ var (
 	metricKeys        = append([]string{"name", "goal", "target"}, objectiveRuleKeys...)
 )
 
-// objectiveRule adds the keys under metric that say which value counts to the file's metrics, as if they were an entry there.
-func (d *decoder) objectiveRule(s *Spec, n *yaml.Node) {
+// decodeObjectiveRule adds the keys under metric that say which value counts to the file's metrics, as if they were an entry there.
+func (d *decoder) decodeObjectiveRule(s *Spec, n *yaml.Node) {
 	if n.Kind != yaml.MappingNode || s.Objective.Name == "" {
 		return
 	}
-	mistakes, warnings := len(d.errs), len(d.warned)
-	entries, _ := d.entries(n, "metric")
-	d.errs, d.warned = d.errs[:mistakes], d.warned[:warnings] // metric has reported them
+	mistakes, warnings := len(d.errs), len(d.warnings)
+	entries, _ := d.decodeMapping(n, "metric")
+	d.errs, d.warnings = d.errs[:mistakes], d.warnings[:warnings] // decodeMetric has reported them
 	entries = slices.DeleteFunc(entries, func(e entry) bool { return e.key != "name" && !slices.Contains(objectiveRuleKeys, e.key) })
 	if len(entries) < 2 {
 		return
 	}
-	rule := d.ruleOf(n, entries)
+	rule := d.decodeRuleEntries(n, entries)
 	i := slices.IndexFunc(s.Metrics, func(r sweeps.MetricRule) bool { return r.Name == rule.Name })
 	if i < 0 {
 		s.Metrics = append(slices.Clip(s.Metrics), rule)
 		return
 	}
-	earlierDerived := d.derived[:max(len(d.derived)-1, 0)]
+	earlierDerived := d.derivedMetrics[:max(len(d.derivedMetrics)-1, 0)]
 	isDefined := s.Metrics[i].Pattern != "" || slices.ContainsFunc(earlierDerived, func(m *derivedMetric) bool { return m.name == rule.Name })
 	isDefinedTwice := isDefined && valueOf(entries, "expr") != nil
 	isAggregatedTwice := !s.Metrics[i].Counting().Best() && !rule.Counting().Best()
@@ -130,11 +130,11 @@ func (d *decoder) objectiveRule(s *Spec, n *yaml.Node) {
 	}
 }
 
-// usualGoal returns the goal to write for a metric whose goal is missing.
-func usualGoal(metric string) sweeps.Goal { return cmp.Or(sweeps.InferGoal(metric), sweeps.Minimize) }
+// defaultGoal returns the goal to write for a metric whose goal is missing.
+func defaultGoal(metric string) sweeps.Goal { return cmp.Or(sweeps.InferGoal(metric), sweeps.Minimize) }
 
-func (d *decoder) goal(n *yaml.Node) sweeps.Goal {
-	name, ok := d.text(n, "goal")
+func (d *decoder) decodeGoal(n *yaml.Node) sweeps.Goal {
+	name, ok := d.decodeString(n, "goal")
 	if !ok {
 		return sweeps.Minimize
 	}
@@ -149,26 +149,26 @@ func (d *decoder) goal(n *yaml.Node) sweeps.Goal {
 
 var everyMetric = []sweeps.MetricRule{{Name: sweeps.EveryMetric}}
 
-// metrics decodes the rules for reading metrics off a program's output.
-func (d *decoder) metrics(n *yaml.Node) []sweeps.MetricRule {
+// decodeMetrics decodes the rules for reading metrics off a program's output.
+func (d *decoder) decodeMetrics(n *yaml.Node) []sweeps.MetricRule {
 	if n.Kind == yaml.ScalarNode && n.Value == "all" {
 		return everyMetric
 	}
 	if n.Kind != yaml.SequenceNode {
-		d.errorf(n, "metrics must be all, or a list of names, or of {name: …, pattern: …}, not %s", describe(n))
+		d.errorf(n, "metrics must be all, or a list of names, or of {name: …, pattern: …}, not %s", describeNode(n))
 		return nil
 	}
 	var out []sweeps.MetricRule
 	for _, item := range n.Content {
-		item = resolve(item)
+		item = resolveAlias(item)
 		rule := sweeps.MetricRule{}
 		if item.Kind == yaml.ScalarNode {
-			rule.Name, _ = d.word(item, "a metric's name")
+			rule.Name, _ = d.decodeNonEmptyString(item, "a metric's name")
 			if rule.Name == "all" {
 				rule.Name = sweeps.EveryMetric
 			}
 		} else {
-			rule = d.metricRule(item)
+			rule = d.decodeMetricRule(item)
 		}
 		for _, other := range out {
 			if other.Name == rule.Name && rule.Name != "" {
@@ -180,41 +180,41 @@ func (d *decoder) metrics(n *yaml.Node) []sweeps.MetricRule {
 	return out
 }
 
-func (d *decoder) metricRule(n *yaml.Node) (rule sweeps.MetricRule) {
-	entries, ok := d.entries(n, "a metric")
+func (d *decoder) decodeMetricRule(n *yaml.Node) (rule sweeps.MetricRule) {
+	entries, ok := d.decodeMapping(n, "a metric")
 	if !ok {
 		return rule
 	}
-	return d.ruleOf(n, entries)
+	return d.decodeRuleEntries(n, entries)
 }
 
-// ruleOf decodes the entries of the mapping n.
-func (d *decoder) ruleOf(n *yaml.Node, entries []entry) (rule sweeps.MetricRule) {
+// decodeRuleEntries decodes the entries of the mapping n.
+func (d *decoder) decodeRuleEntries(n *yaml.Node, entries []entry) (rule sweeps.MetricRule) {
 	named := false
 	var formula *yaml.Node
 	for _, e := range entries {
 		switch e.key {
 		case "name":
 			named = true
-			rule.Name, _ = d.word(e.value, "a metric's name")
+			rule.Name, _ = d.decodeNonEmptyString(e.value, "a metric's name")
 		case "pattern", "read":
 			if rule.Pattern != "" {
 				d.errorf(e.at, "metric %q has both read and pattern; hint: keep one", rule.Name)
 			}
-			decode := d.pattern
+			decode := d.decodePattern
 			if e.key == "read" {
-				decode = d.read
+				decode = d.decodeReadTemplate
 			}
 			rule.Pattern = decode(e.value)
 		case "expr":
 			formula = e.value
 		case "last":
-			d.last(e.value, &rule)
+			d.decodeLast(e.value, &rule)
 		case "mean":
-			rule.Mean = d.boolean(e.value, "mean")
+			rule.Mean = d.decodeBool(e.value, "mean")
 		case "goal":
 			if !isNull(e.value) {
-				rule.Goal = d.goal(e.value)
+				rule.Goal = d.decodeGoal(e.value)
 			}
 		case "threshold":
 			d.warnf(e.at, "the metric's threshold has no effect: any trial can be among the best")
@@ -223,7 +223,7 @@ func (d *decoder) ruleOf(n *yaml.Node, entries []entry) (rule sweeps.MetricRule)
 				d.errorf(e.at, "unknown key %q in a metric; hint: replace it with goal: %s", e.key, goalIn(e))
 				continue
 			}
-			d.unknownKey(e, "a metric", []string{"name", "read", "pattern", "expr", "last", "mean", "goal"})
+			d.reportUnknownKey(e, "a metric", []string{"name", "read", "pattern", "expr", "last", "mean", "goal"})
 		}
 	}
 	if (rule.Last || rule.Window > 0) && rule.Mean {
@@ -237,16 +237,16 @@ func (d *decoder) ruleOf(n *yaml.Node, entries []entry) (rule sweeps.MetricRule)
 	case rule.Pattern != "":
 		d.errorf(n, "metric %q is both read and computed; hint: give the input another name, in an entry of its own", rule.Name)
 	default:
-		if x := d.expression(formula, fmt.Sprintf("metric %q", rule.Name)); x != nil {
-			d.derived = append(d.derived, &derivedMetric{expression: x, name: rule.Name})
+		if x := d.decodeExpression(formula, fmt.Sprintf("metric %q", rule.Name)); x != nil {
+			d.derivedMetrics = append(d.derivedMetrics, &derivedMetric{expression: x, name: rule.Name})
 		}
 	}
 	return rule
 }
 
-// read decodes a printed line with {} in place of the value.
-func (d *decoder) read(n *yaml.Node) string {
-	s, ok := d.text(n, "read")
+// decodeReadTemplate decodes a printed line with {} in place of the value.
+func (d *decoder) decodeReadTemplate(n *yaml.Node) string {
+	s, ok := d.decodeString(n, "read")
 	if ok && strings.Count(s, "{}") != 1 {
 		d.errorf(n, "read must be a line of the output with {} in place of the value, and # in place of any other number, as in 'loss of # images: {}'")
 		ok = false
@@ -257,8 +257,8 @@ func (d *decoder) read(n *yaml.Node) string {
 	return sweeps.LinePattern(s)
 }
 
-func (d *decoder) pattern(n *yaml.Node) string {
-	s, ok := d.text(n, "pattern")
+func (d *decoder) decodePattern(n *yaml.Node) string {
+	s, ok := d.decodeString(n, "pattern")
 	if !ok {
 		return ""
 	}

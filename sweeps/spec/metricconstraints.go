@@ -21,16 +21,16 @@ import (
 // spell metrics in the same way.
 const metricsGroup = "metrics"
 
-// limits takes the metric constraints out of a list of constraints, and returns the constraints on points. A name is a
+// extractMetricConstraints takes the metric constraints out of a list of constraints, and returns the constraints on points. A name is a
 // metric if the file lists it, or if it stands behind metrics. A name of a parameter is always the parameter.
-func (d *decoder) limits(s *Spec, list []*expression) (points []*expression) {
+func (d *decoder) extractMetricConstraints(s *Spec, list []*expression) (points []*expression) {
 	for _, x := range list {
-		tree, err := guarded(func() (*parser.Tree, error) { return parser.Parse(x.source) })
-		if err != nil { // compile explains it
+		tree, err := catchPanic(func() (*parser.Tree, error) { return parser.Parse(x.source) })
+		if err != nil { // compileExpressions reports it
 			points = append(points, x)
 			continue
 		}
-		names := linker{}
+		names := pathCollector{}
 		ast.Walk(&tree.Node, names)
 		metrics := map[ast.Node]string{}
 		for node, path := range names {
@@ -42,19 +42,19 @@ func (d *decoder) limits(s *Spec, list []*expression) (points []*expression) {
 			points = append(points, x)
 			continue
 		}
-		found, ok := limitsOf(tree.Node, metrics)
+		found, ok := parseMetricComparisons(tree.Node, metrics)
 		if !ok {
-			d.errorAt(x.at, "%s is a metric constraint, so it must compare one metric with a number, as in latency_ms <= 10", x.owner)
+			d.errorAt(x.at, "%s is a metric constraint, so it must compare one metric with a number, as in latency_ms <= 10", x.subject)
 			continue
 		}
-		s.limited = append(s.limited, x.source)
-		d.limit(s, x.at, found)
+		s.metricConstraintSources = append(s.metricConstraintSources, x.source)
+		d.addMetricConstraints(s, x.at, found)
 	}
 	return points
 }
 
 // metricAt returns the metric that a path in an expression names.
-func (s *Spec) metricAt(path []string) (name string, is bool) {
+func (s *Spec) metricAt(path []string) (name string, ok bool) {
 	if path[0] == "$env" {
 		path = path[1:]
 	}
@@ -68,15 +68,15 @@ func (s *Spec) metricAt(path []string) (name string, is bool) {
 	return name, slices.ContainsFunc(s.MetricRules(), func(m sweeps.MetricRule) bool { return m.Name == name })
 }
 
-// limitsOf reads comparisons of metrics with numbers, joined by "and".
-func limitsOf(n ast.Node, metrics map[ast.Node]string) (list sweeps.Limits, ok bool) {
+// parseMetricComparisons reads comparisons of metrics with numbers, joined by "and".
+func parseMetricComparisons(n ast.Node, metrics map[ast.Node]string) (list sweeps.Limits, ok bool) {
 	both, is := n.(*ast.BinaryNode)
 	if !is {
 		return nil, false
 	}
 	if both.Operator == "and" || both.Operator == "&&" {
-		left, ok := limitsOf(both.Left, metrics)
-		right, also := limitsOf(both.Right, metrics)
+		left, ok := parseMetricComparisons(both.Left, metrics)
+		right, also := parseMetricComparisons(both.Right, metrics)
 		return append(left, right...), ok && also
 	}
 	metric := both.Left
@@ -87,7 +87,7 @@ func limitsOf(n ast.Node, metrics map[ast.Node]string) (list sweeps.Limits, ok b
 		operator = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<="}[operator]
 	}
 	l := sweeps.Limit{Metric: metrics[metric], Least: strings.HasPrefix(operator, ">"), Strict: !strings.HasSuffix(operator, "=")}
-	value, err := guarded(func() (any, error) { return expr.Eval(bound.String(), map[string]any{}) })
+	value, err := catchPanic(func() (any, error) { return expr.Eval(bound.String(), map[string]any{}) })
 	switch v := value.(type) {
 	case int:
 		l.Bound = float64(v)
@@ -100,8 +100,8 @@ func limitsOf(n ast.Node, metrics map[ast.Node]string) (list sweeps.Limits, ok b
 	return sweeps.Limits{l}, err == nil && known && l.Metric != "" && !math.IsNaN(l.Bound) && !math.IsInf(l.Bound, 0)
 }
 
-// limit adds limits to the spec, unless no result could keep them all.
-func (d *decoder) limit(s *Spec, at place, list sweeps.Limits) {
+// addMetricConstraints adds limits to the spec, unless no result could keep them all.
+func (d *decoder) addMetricConstraints(s *Spec, at position, list sweeps.Limits) {
 	for _, l := range list {
 		for _, other := range s.Limits {
 			if other.Metric == l.Metric && other.Least != l.Least && other.Over(l.Bound) > 0 {
@@ -117,26 +117,26 @@ func (d *decoder) limit(s *Spec, at place, list sweeps.Limits) {
 	}
 }
 
-// metricConstraints decodes W&B's metric constraints, such as "latency <= 100". W&B runs a sweep whatever they are, so mistakes
+// decodeMetricConstraints decodes W&B's metric constraints, such as "latency <= 100". W&B runs a sweep whatever they are, so mistakes
 // are only warnings.
-func (d *decoder) metricConstraints(s *Spec, n *yaml.Node) {
+func (d *decoder) decodeMetricConstraints(s *Spec, n *yaml.Node) {
 	for _, item := range itemsOf(n) {
 		mistakes := len(d.errs)
-		text, _ := d.text(item, "an item of metric_constraints")
+		text, _ := d.decodeString(item, "an item of metric_constraints")
 		at := strings.LastIndexAny(text, "<>") // a quoted name may have these signs
 		if at > 0 {
 			metric, rest := constrainedMetric(text[:at]), text[at+1:]
 			rest, closed := strings.CutPrefix(rest, "=")
 			if bound, err := strconv.ParseFloat(strings.TrimSpace(rest), 64); err == nil && metric != "" && bound-bound == 0 {
-				d.limit(s, placeOf(item), sweeps.Limits{{Metric: metric, Least: text[at] == '>', Strict: !closed, Bound: bound}})
-				d.downgrade(mistakes, "the constraint has no effect: ")
+				d.addMetricConstraints(s, positionOf(item), sweeps.Limits{{Metric: metric, Least: text[at] == '>', Strict: !closed, Bound: bound}})
+				d.downgradeToWarnings(mistakes, "the constraint has no effect: ")
 				continue
 			}
 		}
 		if len(d.errs) == mistakes {
 			d.errorf(item, "%q does not compare a metric with a number, as in latency <= 100", shorten(text))
 		}
-		d.downgrade(mistakes, "the constraint has no effect: ")
+		d.downgradeToWarnings(mistakes, "the constraint has no effect: ")
 	}
 }
 

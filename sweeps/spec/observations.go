@@ -10,8 +10,8 @@ import (
 
 // This file turns trials into the results that a search learns from.
 
-// locate finds the point of a trial; false if it lies outside of the space.
-func (p *Plan) locate(axes []axis, space search.Space, params sweeps.Params) (search.Point, bool) {
+// pointOf finds the point of a trial; false if it lies outside of the space.
+func (p *Plan) pointOf(axes []axis, space search.Space, params sweeps.Params) (search.Point, bool) {
 	point := make(search.Point, len(space))
 	for i, a := range axes {
 		if a.progress != nil {
@@ -31,50 +31,52 @@ func (p *Plan) locate(axes []axis, space search.Space, params sweeps.Params) (se
 	return point, true
 }
 
-// history returns what the search can learn from the trials so far, without the trials of point `but`. The trials of
+// searchHistory returns what the search can learn from the trials so far, without the trials of skippedBlock. The trials of
 // a point that is repeated count as one, with the mean of their results.
-func (p *Plan) history(axes []axis, space search.Space, trials []*sweeps.Trial, but int64) search.History {
+func (p *Plan) searchHistory(axes []axis, space search.Space, trials []*sweeps.Trial, skippedBlock int64) search.History {
 	e := newEvaluator(p.spec.Space)
 	h := search.History{Initial: p.initialPoints(), MixesEarly: p.spec.legacySearch, Excluded: func(point search.Point) bool {
-		p.place(e, axes, point)
-		by, err := e.firstFalse(p.spec.Space.constraints)
+		p.setEvaluatorToPoint(e, axes, point)
+		by, err := e.firstViolated(p.spec.Space.constraints)
 		return by != nil || err != nil
 	}}
 	if len(p.spec.Space.constraints) == 0 {
 		h.Excluded = nil
 	}
 	p.excludeOversized(&h, axes, space, trials)
-	for _, block := range p.blocks(trials) {
+	for _, block := range p.groupByBlock(trials) {
 		first := block[0]
-		point, inside := p.locate(axes, space, first.Params) // a trial of another version of the file may be outside
-		if !inside || first.Index/p.repeat == but {
+		point, inside := p.pointOf(axes, space, first.Params) // a trial of another version of the file may be outside
+		if !inside || first.Index/p.repeat == skippedBlock {
 			continue
 		}
 		if last := len(axes) - 1; last >= 0 && axes[last].progress != nil {
 			point[last] = axes[last].progress(first)
 		}
-		p.record(&h, point, block, p.cost)
+		p.addToHistory(&h, point, block, p.cost)
 	}
 	return h
 }
 
-// record adds a configuration to a history. cost returns the result of one of its trials.
-func (p *Plan) record(h *search.History, point search.Point, trials []*sweeps.Trial, cost func(*sweeps.Trial) float64) {
-	trials = slices.DeleteFunc(slices.Clone(trials), missing)
+// addToHistory adds a configuration to a history. cost returns the result of one of its trials.
+func (p *Plan) addToHistory(h *search.History, point search.Point, trials []*sweeps.Trial, cost func(*sweeps.Trial) float64) {
+	trials = slices.DeleteFunc(slices.Clone(trials), isUninformative)
 	if len(trials) == 0 || slices.ContainsFunc(trials, isUnfinished) {
 		h.Running = append(h.Running, point) // the model expects what the other configurations suggest
 		return
 	}
-	h.Finished = append(h.Finished, p.mean(point, trials, cost))
+	h.Finished = append(h.Finished, p.meanResult(point, trials, cost))
 }
 
-// missing reports whether a trial has ended without saying anything about its parameters. A discarded trial is also cancelled.
-func missing(t *sweeps.Trial) bool { return t.State == sweeps.TrialCancelled || t.FailedTransiently() }
+// isUninformative reports whether a trial has ended without saying anything about its parameters. A discarded trial is also cancelled.
+func isUninformative(t *sweeps.Trial) bool {
+	return t.State == sweeps.TrialCancelled || t.FailedTransiently()
+}
 
-// mean returns the result of a configuration's ended trials. It is NaN if one of them diverged or failed, so the search avoids the point.
-func (p *Plan) mean(point search.Point, trials []*sweeps.Trial, cost func(*sweeps.Trial) float64) search.Result {
+// meanResult returns the result of a configuration's ended trials. It is NaN if one of them diverged or failed, so the search avoids the point.
+func (p *Plan) meanResult(point search.Point, trials []*sweeps.Trial, cost func(*sweeps.Trial) float64) search.Result {
 	// A lost machine counts against a configuration only if it may be the cause, because all its trials lost theirs.
-	trials = preferring(trials, func(t *sweeps.Trial) bool {
+	trials = filterOrAll(trials, func(t *sweeps.Trial) bool {
 		return t.Outcome.Class != sweeps.ClassLost && t.Outcome.Class != sweeps.ClassPreempted
 	})
 	results := make([]search.Result, len(trials))
@@ -85,22 +87,22 @@ func (p *Plan) mean(point search.Point, trials []*sweeps.Trial, cost func(*sweep
 		}
 	}
 	mean := search.Mean(point, results)
-	mean.Over = p.over(trials)
+	mean.Over = p.constraintExcess(trials)
 	return mean
 }
 
-// preferring returns the trials that satisfy a condition, or all if none does.
-func preferring(trials []*sweeps.Trial, wanted func(*sweeps.Trial) bool) []*sweeps.Trial {
+// filterOrAll returns the trials that satisfy a condition, or all if none does.
+func filterOrAll(trials []*sweeps.Trial, wanted func(*sweeps.Trial) bool) []*sweeps.Trial {
 	if !slices.ContainsFunc(trials, wanted) {
 		return trials
 	}
 	return slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool { return !wanted(t) })
 }
 
-// over returns, for each metric constraint, how far a configuration lies beyond it: as far as the worst trial that decides its feasibility.
-func (p *Plan) over(trials []*sweeps.Trial) []float64 {
+// constraintExcess returns, for each metric constraint, how far a configuration lies beyond it: as far as the worst trial that decides its feasibility.
+func (p *Plan) constraintExcess(trials []*sweeps.Trial) []float64 {
 	feasibility := p.feasibility(trials)
-	trials = preferring(trials, func(t *sweeps.Trial) bool {
+	trials = filterOrAll(trials, func(t *sweeps.Trial) bool {
 		completion := t.Completion(p.spec.Objective.Name)
 		return completion == sweeps.CompletionFull || feasibility.ViolatedBy(completion, p.spec.Limits.Check(t.MetricRange))
 	})
@@ -129,15 +131,15 @@ func (p *Plan) cost(t *sweeps.Trial) float64 {
 
 func (p *Plan) hasResult(t *sweeps.Trial) bool { return !math.IsNaN(p.cost(t)) }
 
-func (p *Plan) diverged(t *sweeps.Trial) bool {
+func (p *Plan) hasDiverged(t *sweeps.Trial) bool {
 	return t.Completion(p.spec.Objective.Name) == sweeps.CompletionDiverged
 }
 
-// ranked returns the trials by which the ranking judges a configuration: those with a result, and those that diverged. It is empty if
+// rankableTrials returns the trials by which the ranking judges a configuration: those with a result, and those that diverged. It is empty if
 // none has a result.
-func (p *Plan) ranked(trials []*sweeps.Trial) []*sweeps.Trial {
+func (p *Plan) rankableTrials(trials []*sweeps.Trial) []*sweeps.Trial {
 	if !slices.ContainsFunc(trials, p.hasResult) {
 		return nil
 	}
-	return preferring(trials, func(t *sweeps.Trial) bool { return p.hasResult(t) || p.diverged(t) })
+	return filterOrAll(trials, func(t *sweeps.Trial) bool { return p.hasResult(t) || p.hasDiverged(t) })
 }

@@ -52,7 +52,7 @@ func searchUntil(t *testing.T, p *Plan, trials []*sweeps.Trial, n int, change fu
 // proposals returns the parameters of the trials that the search chose.
 func proposals(trials []*sweeps.Trial) (list []string) {
 	for _, t := range trials {
-		if !isAdded(t) {
+		if !isAddedTrial(t) {
 			list = append(list, string(t.Params.JSON()))
 		}
 	}
@@ -105,11 +105,11 @@ func TestASearchJudgesSeedsAsTheRankingDoes(t *testing.T) {
 		if !c.class.Finishes() {
 			trials[3].State = sweeps.TrialFailed
 		}
-		axes, space := p.spec.Space.axes()
-		if r := p.history(axes, space, trials, noBlock).Finished[1]; (r.Value == -1 && r.Over[0] <= 0) != c.wins {
+		axes, space := p.spec.Space.searchAxes()
+		if r := p.searchHistory(axes, space, trials, noBlock).Finished[1]; (r.Value == -1 && r.Over[0] <= 0) != c.wins {
 			t.Errorf("%s: the search sees %+v", name, r)
 		}
-		if err := p.stalled(trials); (err == nil) != c.wins {
+		if err := p.checkPatience(trials); (err == nil) != c.wins {
 			t.Errorf("%s: patience gives %v", name, err)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"swath/internal/lazyregexp"
 )
 
-// outputs decodes the paths that are private to each trial, and whether they are restored. It needs the keys budget and continue.
-func (d *decoder) outputs(s *Spec, given keyLookup) {
+// decodeOutputs decodes the paths that are private to each trial, and whether they are restored. It needs the keys budget and continue.
+func (d *decoder) decodeOutputs(s *Spec, given keyLookup) {
 	list, ok := given("outputs")
 	if !ok {
 		return
@@ -21,7 +21,7 @@ func (d *decoder) outputs(s *Spec, given keyLookup) {
 		return
 	}
 	for _, item := range itemsOf(list) {
-		if pattern, ok := d.outputPath(item); ok && !slices.Contains(s.Outputs, pattern) {
+		if pattern, ok := d.decodeOutputPath(item); ok && !slices.Contains(s.Outputs, pattern) {
 			s.Outputs = append(s.Outputs, pattern)
 		}
 	}
@@ -35,7 +35,7 @@ func (d *decoder) outputs(s *Spec, given keyLookup) {
 	continues := s.requestsContinuation()
 	s.StartsOver = !continues
 	if n, ok := given("resume"); ok {
-		s.StartsOver = !d.boolean(n, "resume")
+		s.StartsOver = !d.decodeBool(n, "resume")
 		if s.StartsOver && continues {
 			d.errorf(n, "resume is false, but the trials of this sweep continue each other; hint: remove the key")
 		}
@@ -47,9 +47,9 @@ func (d *decoder) outputs(s *Spec, given keyLookup) {
 
 var absolutePath = lazyregexp.New(`^(/|~|[A-Za-z]:/)`)
 
-// outputPath decodes an item of outputs, and returns it as a clean pattern with slashes.
-func (d *decoder) outputPath(n *yaml.Node) (string, bool) {
-	text, ok := d.word(n, "a path of outputs")
+// decodeOutputPath decodes an item of outputs, and returns it as a clean pattern with slashes.
+func (d *decoder) decodeOutputPath(n *yaml.Node) (string, bool) {
+	text, ok := d.decodeNonEmptyString(n, "a path of outputs")
 	if !ok {
 		return "", false
 	}

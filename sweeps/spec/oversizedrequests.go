@@ -15,20 +15,20 @@ func (p *Plan) excludeOversized(h *search.History, axes []axis, space search.Spa
 	}
 	e := newEvaluator(p.spec.Space)
 	requestAt := func(point search.Point) (sweeps.Resources, bool) {
-		p.place(e, axes, point)
+		p.setEvaluatorToPoint(e, axes, point)
 		if e.deriveAll() != nil {
 			return sweeps.Resources{}, false
 		}
-		needs, err := p.spec.NeedsOf(p.params(e, 0))
+		needs, err := p.spec.NeedsOf(p.trialParams(e, 0))
 		return needs, err == nil
 	}
 	var oversized []sweeps.Resources
 	for _, t := range trials {
 		refused := t.State == sweeps.TrialFailed && t.Attempt == 0
-		if !refused || t.Index < p.from { // an earlier version of the file may have requested more
+		if !refused || t.Index < p.firstIndex { // an earlier version of the file may have requested more
 			continue
 		}
-		point, inside := p.locate(axes, space, t.Params)
+		point, inside := p.pointOf(axes, space, t.Params)
 		if !inside {
 			continue
 		}

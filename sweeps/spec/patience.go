@@ -10,9 +10,9 @@ import (
 	"swath/sweeps"
 )
 
-// patience decodes after how many trials without improvement a search ends.
-func (d *decoder) patience(s *Spec, n *yaml.Node) {
-	s.Patience, _ = d.whole(n, "patience", 1, math.MaxInt32)
+// decodePatience decodes after how many trials without improvement a search ends.
+func (d *decoder) decodePatience(s *Spec, n *yaml.Node) {
+	s.Patience, _ = d.decodeInt(n, "patience", 1, math.MaxInt32)
 	switch {
 	case s.Method == Grid, s.Method == Random && s.Unique:
 		d.errorf(n, "patience ends a search, but this sweep runs each configuration of a grid; hint: remove it, or use method: bayes")
@@ -22,7 +22,7 @@ func (d *decoder) patience(s *Spec, n *yaml.Node) {
 		d.errorf(n, "patience does not apply to a search with several objectives; hint: remove it, and limit the sweep with run_cap")
 	case s.Objective.Name == "":
 		d.errorf(n, "patience needs an objective; hint: add metric: {name: loss, goal: minimize}")
-	case !s.Method.Searches() && s.crossing() != nil && s.crossing().problems > 1:
+	case !s.Method.Searches() && s.roleGrid() != nil && s.roleGrid().problems > 1:
 		d.errorf(n, "with a separate parameter, patience needs an adaptive method; hint: use method: bayes")
 	case s.Reuse:
 		d.errorf(n, "patience cannot be combined with reuse; hint: remove one of them")
@@ -32,18 +32,18 @@ func (d *decoder) patience(s *Spec, n *yaml.Node) {
 // Proposes reports whether each trial is computed by [Plan.Propose], because it depends on the results so far.
 func (s *Spec) Proposes() bool { return s.Method.Searches() || s.DefineByRun || s.Patience > 0 }
 
-// stalled returns a *[sweeps.StalledError] if the search has run out of patience, and [sweeps.ErrNotYet] if only a running
+// checkPatience returns a *[sweeps.StalledError] if the search has run out of patience, and [sweeps.ErrNotYet] if only a running
 // trial can prevent that. The seeds of a configuration count once, with their mean. As in the ranking, an infeasible one is never the best, and
 // one with a diverged seed is behind those without.
-func (p *Plan) stalled(trials []*sweeps.Trial) error {
+func (p *Plan) checkPatience(trials []*sweeps.Trial) error {
 	if p.spec.Patience == 0 {
 		return nil
 	}
 	var best []float64 // see rankKey
 	since, running := int64(0), false
-	for _, block := range p.blocks(trials) {
+	for _, block := range p.groupByBlock(trials) {
 		switch {
-		case isAdded(block[0]): // the search did not choose it
+		case isAddedTrial(block[0]): // the search did not choose it
 		case slices.ContainsFunc(block, isUnfinished):
 			running = true
 		case !slices.ContainsFunc(block, p.hasResult): // a failure says nothing about the progress of the search
@@ -70,8 +70,8 @@ func (p *Plan) stalled(trials []*sweeps.Trial) error {
 
 // rankKey orders feasible configurations that have a result, the best first.
 func (p *Plan) rankKey(trials []*sweeps.Trial) []float64 {
-	mean := p.mean(nil, preferring(trials, p.hasResult), p.cost).Value
-	if slices.ContainsFunc(trials, p.diverged) {
+	mean := p.meanResult(nil, filterOrAll(trials, p.hasResult), p.cost).Value
+	if slices.ContainsFunc(trials, p.hasDiverged) {
 		return []float64{1, mean}
 	}
 	return []float64{0, mean}

@@ -90,7 +90,7 @@ func TestPlanProperties(t *testing.T) {
 		if err != nil {
 			t.Fatalf("seed %d: %v\n%s", seed, err, source)
 		}
-		p, err := s.plan()
+		p, err := s.uncheckedPlan()
 		if err != nil {
 			t.Fatalf("seed %d: %v\n%s", seed, err, source)
 		}
@@ -309,7 +309,7 @@ func TestRandomIsUniform(t *testing.T) {
 }
 
 // TestTrialIDs pins the encoding that ids hash: stores hold them. The wanted ids come
-// from sha256sum over the lines that Plan.id documents.
+// from sha256sum over the lines that Plan.trialID documents.
 func TestTrialIDs(t *testing.T) {
 	for _, c := range []struct{ source, want string }{
 		{"method: grid\ntrainer: vit\nparameters: {b: {value: x}, a: {values: [1.0]}}\n", "56195f86d6f053dc"},

@@ -13,9 +13,9 @@ import (
 
 // This file connects trials to the rules of package search that promote.
 
-// promote computes the next trial of a search that promotes, from its trials so far. It fails with [ErrSearched] if
+// proposeMultiFidelity computes the next trial of a search that promotes, from its trials so far. It fails with [ErrSearched] if
 // no trial is left. It fails with [sweeps.ErrNotYet] if the choice depends on a trial that has not ended.
-func (p *Plan) promote(index int64, trials []*sweeps.Trial, earlier prior) (sweeps.Planned, error) {
+func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier priorTrials) (sweeps.Planned, error) {
 	b := p.spec.Budget
 	var rows []*sweeps.Trial
 	var runs []search.Run
@@ -26,7 +26,7 @@ func (p *Plan) promote(index int64, trials []*sweeps.Trial, earlier prior) (swee
 		if startsLineage {
 			number++
 		}
-		rung, has := b.rung(t.Params)
+		rung, has := b.rungOf(t.Params)
 		if t.Lineage == nil || !has || (startsLineage && p.spec.IsBaseline(t.Params)) {
 			continue // the trial is from another version of the file, or is the baseline, which has its full budget at once
 		}
@@ -38,39 +38,39 @@ func (p *Plan) promote(index int64, trials []*sweeps.Trial, earlier prior) (swee
 			continue
 		}
 		at[t.Index] = len(runs)
-		value, ended := p.reached(t), t.State.Terminal()
+		value, ended := p.promotionCost(t), t.State.Terminal()
 		outstanding = outstanding || !ended
 		rows, runs = append(rows, t), append(runs, search.Run{Rung: rung, First: first, Ended: ended, Value: value, Violation: p.spec.Limits.Violation(t.LastValue)})
 	}
 	var stalled error // a search without patience starts no new configurations, but still promotes
-	if p.nextStart(trials) == nil {
-		stalled = p.stalled(trials)
+	if p.nextInitialPlan(trials) == nil {
+		stalled = p.checkPatience(trials)
 	}
-	turn, is := p.spec.promoter().Next(runs, stalled == nil)
-	if is && turn.From < 0 {
-		planned, err := p.entry(index, turn.Rung, number, trials, earlier)
+	decision, ok := p.spec.promoter().Next(runs, stalled == nil)
+	if ok && decision.From < 0 {
+		planned, err := p.startLineage(index, decision.Rung, number, trials, earlier)
 		if !errors.Is(err, ErrSearched) {
 			planned.Lineage = &sweeps.Lineage{First: index, Parent: index}
-			planned.Why = turn.Why + planned.Why
+			planned.Why = decision.Why + planned.Why
 			if p.spec.IsBaseline(planned.Params) {
-				planned.Why = whyBaseline
+				planned.Why = baselineReason
 			}
 			return planned, err
 		}
-		turn, is = p.spec.promoter().Next(runs, false)
+		decision, ok = p.spec.promoter().Next(runs, false)
 	}
-	if !is && outstanding {
+	if !ok && outstanding {
 		return sweeps.Planned{}, sweeps.ErrNotYet
 	}
-	if !is {
+	if !ok {
 		return sweeps.Planned{}, cmp.Or(stalled, ErrSearched)
 	}
-	return p.continueTrial(index, turn, rows[turn.Of], rows[turn.From], unresumable(trials))
+	return p.continueTrial(index, decision, rows[decision.Of], rows[decision.From], findFailedResume(trials))
 }
 
-// unresumable returns the promoted trial which showed that the script cannot continue from a checkpoint; nil for none. A failure may have
+// findFailedResume returns the promoted trial which showed that the script cannot continue from a checkpoint; nil for none. A failure may have
 // other causes, so it counts only if the trial works from the beginning, and if no other promotion has resumed.
-func unresumable(trials []*sweeps.Trial) (failed *sweeps.Trial) {
+func findFailedResume(trials []*sweeps.Trial) (failed *sweeps.Trial) {
 	resumed := false
 	for _, t := range trials {
 		if t.Lineage == nil {
@@ -91,9 +91,9 @@ func unresumable(trials []*sweeps.Trial) (failed *sweeps.Trial) {
 	return failed
 }
 
-// reached returns the result by which a trial is ranked; smaller is better. For a population it is the last value,
+// promotionCost returns the result by which a trial is ranked; smaller is better. For a population it is the last value,
 // since the best one may belong to a state that was discarded. A trial that did not complete its budget has NaN, so it is not promoted.
-func (p *Plan) reached(t *sweeps.Trial) float64 {
+func (p *Plan) promotionCost(t *sweeps.Trial) float64 {
 	o := p.spec.Objective
 	switch {
 	case t.Completion(o.Name) != sweeps.CompletionFull:
@@ -104,14 +104,14 @@ func (p *Plan) reached(t *sweeps.Trial) float64 {
 	return p.cost(t)
 }
 
-// entry computes the trial with this index at a new point. number counts the new points. It fails with [ErrSearched]
+// startLineage computes the trial with this index at a new point. number counts the new points. It fails with [ErrSearched]
 // if no new point is left.
-func (p *Plan) entry(index int64, rung int, number int64, trials []*sweeps.Trial, earlier prior) (sweeps.Planned, error) {
+func (p *Plan) startLineage(index int64, rung int, number int64, trials []*sweeps.Trial, earlier priorTrials) (sweeps.Planned, error) {
 	if p.spec.DefineByRun {
-		return p.proposeByRun(index, number, rung, trials, earlier)
+		return p.proposeDefineByRun(index, number, rung, trials, earlier)
 	}
-	if q := p.nextStart(trials); q != nil {
-		planned, err := p.begin(q, index, rung)
+	if q := p.nextInitialPlan(trials); q != nil {
+		planned, err := p.initialTrial(q, index, rung)
 		planned.Why = ": " + planned.Why
 		return planned, err
 	}
@@ -126,15 +126,15 @@ func (p *Plan) entry(index int64, rung int, number int64, trials []*sweeps.Trial
 	var axes []axis
 	var space search.Space
 	var h search.History
-	propose := searches[b.Sampler]
+	propose := adaptiveMethods[b.Sampler]
 	if propose != nil || len(earlier.estimates) > 0 {
-		axes, space = p.lengths(trials)
-		h = p.history(axes, space, trials, noBlock)
-		h.Tried = p.entries(axes, space, trials)
-		point = p.inform(&h, space, earlier, p.locator(axes, space))
+		axes, space = p.axesWithBudget(trials)
+		h = p.searchHistory(axes, space, trials, noBlock)
+		h.Tried = p.lineageStartPoints(axes, space, trials)
+		point = p.addPriorToHistory(&h, space, earlier, p.trialLocator(axes, space))
 	}
 	if point != nil {
-		why = ": " + whyEstimate
+		why = ": " + estimateReason
 	} else if propose != nil {
 		proposal := propose(space, h, p.spec.Seed)
 		point = proposal.Point
@@ -142,49 +142,49 @@ func (p *Plan) entry(index int64, rung int, number int64, trials []*sweeps.Trial
 			return failed(ErrSearched)
 		}
 		why = ": " + proposal.Why
-	} else if err := p.drawTo(e, number); err != nil {
+	} else if err := p.drawInto(e, number); err != nil {
 		return failed(err)
-	} else if p.spec.Space.countable(1) { // in an infinite space no two draws are equal
-		axes, space = p.spec.Space.axes()
-		h = p.history(axes, space, nil, noBlock)
-		h.Tried = p.entries(axes, space, trials)
-		drawn, _ := p.locate(axes, space, p.params(e, index))
+	} else if p.spec.Space.isEnumerable(1) { // in an infinite space no two draws are equal
+		axes, space = p.spec.Space.searchAxes()
+		h = p.searchHistory(axes, space, nil, noBlock)
+		h.Tried = p.lineageStartPoints(axes, space, trials)
+		drawn, _ := p.pointOf(axes, space, p.trialParams(e, index))
 		point = space.Fresh(drawn, h, p.spec.Seed)
 		if point == nil {
 			return failed(ErrSearched)
 		}
 	}
 	if point != nil {
-		p.place(e, axes, point)
+		p.setEvaluatorToPoint(e, axes, point)
 		if err := e.deriveAll(); err != nil {
 			return failed(err)
 		}
 	}
-	params := p.params(e, index)
-	return sweeps.Planned{Index: index, ID: p.id(params, index), Params: params, Why: why}, nil
+	params := p.trialParams(e, index)
+	return sweeps.Planned{Index: index, ID: p.trialID(params, index), Params: params, Why: why}, nil
 }
 
-// entries returns the points at which a line of trials begins.
-func (p *Plan) entries(axes []axis, space search.Space, trials []*sweeps.Trial) (points []search.Point) {
+// lineageStartPoints returns the points at which a lineage begins.
+func (p *Plan) lineageStartPoints(axes []axis, space search.Space, trials []*sweeps.Trial) (points []search.Point) {
 	for _, t := range trials {
 		if t.Lineage == nil || t.Lineage.First != t.Index {
 			continue
 		}
-		if point, inside := p.locate(axes, space, t.Params); inside {
+		if point, inside := p.pointOf(axes, space, t.Params); inside {
 			points = append(points, point)
 		}
 	}
 	return points
 }
 
-// lengths returns the dimensions of the space, with the budget as the last one. So a model learns from training runs of
+// axesWithBudget returns the dimensions of the space, with the budget as the last one. So a model learns from training runs of
 // all lengths. It aims at the largest budget that several trials have had.
-func (p *Plan) lengths(trials []*sweeps.Trial) ([]axis, search.Space) {
+func (p *Plan) axesWithBudget(trials []*sweeps.Trial) ([]axis, search.Space) {
 	const several = 2
 	b := p.spec.Budget
 	ended := make([]int, len(b.Rungs))
 	for _, t := range trials {
-		if rung, is := b.rung(t.Params); is && t.State.Terminal() {
+		if rung, ok := b.rungOf(t.Params); ok && t.State.Terminal() {
 			ended[rung]++
 		}
 	}
@@ -192,63 +192,63 @@ func (p *Plan) lengths(trials []*sweeps.Trial) ([]axis, search.Space) {
 	for top > 0 && ended[top] < several {
 		top--
 	}
-	axes, space := p.spec.Space.axes()
+	axes, space := p.spec.Space.searchAxes()
 	return append(axes, axis{param: b.param, budget: b.Rungs}), append(space, search.Dimension{
 		Name: b.Parameter, Low: asNumber(b.Rungs[0]), High: asNumber(b.Rungs[len(b.Rungs)-1]), Log: true, Aim: asNumber(b.Rungs[top]),
 	})
 }
 
-// expectEntry computes the trial with this index as if no trial before it were promoted.
-func (p *Plan) expectEntry(index int64) (sweeps.Planned, error) {
-	rung, is := p.spec.Budget.entry(p.spec.Method, max(index-p.spec.baselines(), 0))
-	if !is {
+// previewLineageStart computes the trial with this index as if no trial before it were promoted.
+func (p *Plan) previewLineageStart(index int64) (sweeps.Planned, error) {
+	rung, ok := p.spec.Budget.startingRung(p.spec.Method, max(index-p.spec.baselineCount(), 0))
+	if !ok {
 		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w: it continues an earlier trial", index, p.spec.Name, sweeps.ErrExcluded)
 	}
 	var before []*sweeps.Trial
-	for i := int64(0); i < index && index < mostExpected; i++ {
-		planned, err := p.entry(i, rung, i, before, prior{})
+	for i := int64(0); i < index && index < maxKnownInAdvance; i++ {
+		planned, err := p.startLineage(i, rung, i, before, priorTrials{})
 		if err != nil {
 			return sweeps.Planned{}, err
 		}
 		before = append(before, &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: i}, Params: planned.Params, Lineage: &sweeps.Lineage{First: i, Parent: i}})
 	}
-	planned, err := p.entry(index, rung, index, before, prior{})
+	planned, err := p.startLineage(index, rung, index, before, priorTrials{})
 	if errors.Is(err, ErrSearched) && index == 0 {
 		return planned, fmt.Errorf("sweep %s: %w", p.spec.Name, errNoneAllowed)
 	}
 	return planned, err
 }
 
-// mostExpected limits how many new points are known before there are results. Further points are examples.
-const mostExpected = 100
+// maxKnownInAdvance limits how many new points are known before there are results. Further points are examples.
+const maxKnownInAdvance = 100
 
 // continueTrial computes the trial with this index that continues another one with a larger budget.
-func (p *Plan) continueTrial(index int64, turn search.Turn, of, from, unresumed *sweeps.Trial) (sweeps.Planned, error) {
+func (p *Plan) continueTrial(index int64, decision search.Turn, predecessor, from, unresumed *sweeps.Trial) (sweeps.Planned, error) {
 	b := p.spec.Budget
 	e := newEvaluator(p.spec.Space)
-	e.set(b.param, b.Rungs[turn.Rung])
+	e.set(b.param, b.Rungs[decision.Rung])
 	for i, q := range p.spec.Space.params {
 		if !q.isChosenByMethod() {
 			continue
 		}
-		if q.couples != nil {
-			row, _ := q.rowOf(from.Params)
+		if q.zipMembers != nil {
+			row, _ := q.findZipRow(from.Params)
 			e.set(i, int64(row))
 		} else if v, has := from.Params.Get(q.name()); has {
 			e.set(i, v)
 		}
 	}
-	if turn.Explore {
-		p.explore(e, index, from.Params)
+	if decision.Explore {
+		p.perturbParameters(e, index, from.Params)
 	}
 	if err := e.deriveAll(); err != nil {
 		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
-	params := p.params(e, index)
-	p.inherit(params, from, turn.Explore, index)
+	params := p.trialParams(e, index)
+	p.inheritSuggestions(params, from, decision.Explore, index)
 	planned := sweeps.Planned{
-		Index: index, ID: p.id(params, index), Params: params,
-		Lineage: &sweeps.Lineage{First: of.Lineage.First, Parent: from.Index},
+		Index: index, ID: p.trialID(params, index), Params: params,
+		Lineage: &sweeps.Lineage{First: predecessor.Lineage.First, Parent: from.Index},
 	}
 	how := fmt.Sprintf("it starts from scratch, because trial %d left no checkpoint", from.Index)
 	switch {
@@ -264,43 +264,43 @@ func (p *Plan) continueTrial(index int64, turn search.Turn, of, from, unresumed 
 		c.Attempt = 0
 		planned.Checkpoint, how = &c, fmt.Sprintf("it resumes from the checkpoint of step %d", c.Step)
 	}
-	value, _ := b.value(of)
-	planned.Why = fmt.Sprintf("trial %d, with %s %s, was %s; ", of.Index, b.Parameter, value, turn.Why)
-	if turn.Explore {
-		planned.Why += fmt.Sprintf("trial %d, one of the best, takes its place%s; ", from.Index, p.changed(from.Params, params))
+	value, _ := b.formatValueOf(predecessor)
+	planned.Why = fmt.Sprintf("trial %d, with %s %s, was %s; ", predecessor.Index, b.Parameter, value, decision.Why)
+	if decision.Explore {
+		planned.Why += fmt.Sprintf("trial %d, one of the best, takes its place%s; ", from.Index, p.describeChanges(from.Params, params))
 	}
 	planned.Why += how
 	return planned, nil
 }
 
-// explore sets an evaluator to a point near the point of a trial.
-func (p *Plan) explore(e *evaluator, index int64, params sweeps.Params) {
+// perturbParameters sets an evaluator to a point near the point of a trial.
+func (p *Plan) perturbParameters(e *evaluator, index int64, params sweeps.Params) {
 	const tries = 100
-	axes, space := p.spec.Space.axes()
-	point, inside := p.locate(axes, space, params)
+	axes, space := p.spec.Space.searchAxes()
+	point, inside := p.pointOf(axes, space, params)
 	if !inside {
 		return // the trial is from another version of the file
 	}
-	excluded := p.history(axes, space, nil, noBlock).Excluded
+	excluded := p.searchHistory(axes, space, nil, noBlock).Excluded
 	for try := range tries {
 		if beside := space.Perturb(point, p.spec.Seed, int(index)+try<<32); excluded == nil || !excluded(beside) {
-			p.place(e, axes, beside)
+			p.setEvaluatorToPoint(e, axes, beside)
 			return
 		}
 	}
 }
 
-// changed describes the differences between two trials in the parameters that the file varies.
-func (p *Plan) changed(from, to sweeps.Params) string {
+// describeChanges describes the differences between two trials in the parameters that the file varies.
+func (p *Plan) describeChanges(from, to sweeps.Params) string {
 	var list []string
 	for _, q := range p.spec.Space.params {
-		if q.dist == Constant || q.couples != nil || q.isComputed() {
+		if q.dist == Constant || q.zipMembers != nil || q.isComputed() {
 			continue
 		}
 		before, had := from.Get(q.name())
 		after, has := to.Get(q.name())
 		switch {
-		case had && has && !same(before, after):
+		case had && has && !identicalValues(before, after):
 			list = append(list, q.name()+"="+sweeps.ValueText(after, before)+" instead of "+sweeps.ValueText(before, after))
 		case has && !had:
 			list = append(list, sweeps.ParamText(q.name(), after))
@@ -314,8 +314,8 @@ func (p *Plan) changed(from, to sweeps.Params) string {
 	return ", with " + strings.Join(list, ", ")
 }
 
-// value is the budget that a trial had, as text.
-func (b *Budget) value(t *sweeps.Trial) (string, bool) {
+// formatValueOf is the budget that a trial had, as text.
+func (b *Budget) formatValueOf(t *sweeps.Trial) (string, bool) {
 	v, has := t.Params.Get(b.Parameter)
 	return sweeps.FormatValue(v), has
 }

@@ -4,60 +4,60 @@ package spec
 // of its place: (seed, number of the draw, number of the try, parameter). If the constraints exclude a point, the
 // point with the same number of another sequence replaces it.
 
-// spread returns the random number of a draw and a try for parameter i, strictly between 0 and 1.
-func (p *Plan) spread(i int, draw int64, try int) float64 {
+// unitSample returns the random number of a draw and a try for parameter i, strictly between 0 and 1.
+func (p *Plan) unitSample(i int, draw int64, try int) float64 {
 	switch p.spec.Method {
 	case Sobol:
-		return sobol(mix(p.keys[i]+uint64(try)), p.axis[i], uint64(draw), mix(p.spec.Seed^uint64(try)))
+		return sobolCoordinate(splitMix64(p.drawKeys[i]+uint64(try)), p.sobolDimensions[i], uint64(draw), splitMix64(p.spec.Seed^uint64(try)))
 	case LatinHypercube:
 		// There are as many layers as points. Each layer of each parameter has one point.
 		points := (p.size + p.repeat - 1) / p.repeat
-		layer := permute(draw, points, mix(p.keys[i]+uint64(try))|1)
-		return (float64(layer) + uniform01(p.keys[i], draw, try)) / float64(points)
+		layer := permute(draw, points, splitMix64(p.drawKeys[i]+uint64(try))|1)
+		return (float64(layer) + uniform01(p.drawKeys[i], draw, try)) / float64(points)
 	}
-	return uniform01(p.keys[i], draw, try)
+	return uniform01(p.drawKeys[i], draw, try)
 }
 
-// sobol returns a coordinate of a point of a Sobol sequence. The key scrambles the digits of the coordinate as Owen
+// sobolCoordinate returns a coordinate of a point of a Sobol sequence. The key scrambles the digits of the coordinate as Owen
 // does: each digit is flipped or not, depending on the digits before it. This keeps the points even, makes each of
 // them uniformly distributed, and gives every key another sequence. The first point is scrambled like the others, so
 // it is not left out.
 //
 // A space may have more dimensions than there are direction numbers. Then they are used again, with the points in
 // another order.
-func sobol(key uint64, dimension int, number, order uint64) float64 {
+func sobolCoordinate(key uint64, dimension int, number, order uint64) float64 {
 	n := uint32(number)
-	if again := dimension / len(directions); again > 0 {
-		n = scramble(n, mix(order+uint64(again)))
+	if again := dimension / len(sobolDirections); again > 0 {
+		n = owenScramble(n, splitMix64(order+uint64(again)))
 	}
 	x := uint32(0)
-	for _, v := range directions[dimension%len(directions)] {
+	for _, v := range sobolDirections[dimension%len(sobolDirections)] {
 		if n&1 != 0 {
 			x ^= v
 		}
 		n >>= 1
 	}
-	key = mix(key + number>>32) // after 2^32 points the sequence begins again, with other scrambling
-	return (float64(scramble(x, key)) + uniform01(key, int64(number), 0)) / (1 << 32)
+	key = splitMix64(key + number>>32) // after 2^32 points the sequence begins again, with other scrambling
+	return (float64(owenScramble(x, key)) + uniform01(key, int64(number), 0)) / (1 << 32)
 }
 
-// scramble flips each binary digit or not, depending on the digits before it.
-func scramble(x uint32, key uint64) uint32 {
+// owenScramble flips each binary digit or not, depending on the digits before it.
+func owenScramble(x uint32, key uint64) uint32 {
 	flips := uint32(0)
 	for digit := range 32 {
 		before := uint64(x)>>(32-digit) | 1<<digit // the digits, and how many they are
-		flips = flips<<1 | uint32(mix(key^before*gamma)>>63)
+		flips = flips<<1 | uint32(splitMix64(key^before*gamma)>>63)
 	}
 	return x ^ flips
 }
 
-// directions are the direction numbers of each dimension, computed from initial.
-var directions = func() [][32]uint32 {
-	out := make([][32]uint32, 1+len(initial))
+// sobolDirections are the direction numbers of each dimension, computed from sobolInitialNumbers.
+var sobolDirections = func() [][32]uint32 {
+	out := make([][32]uint32, 1+len(sobolInitialNumbers))
 	for k := range 32 {
 		out[0][k] = 1 << (31 - k)
 	}
-	for d, row := range initial {
+	for d, row := range sobolInitialNumbers {
 		v := &out[d+1]
 		polynomial := row[0]
 		degree := len(row) - 1
@@ -77,10 +77,10 @@ var directions = func() [][32]uint32 {
 	return out
 }()
 
-// initial has, for each dimension but the first, a primitive polynomial and the first direction numbers. The binary
+// sobolInitialNumbers has, for each dimension but the first, a primitive polynomial and the first direction numbers. The binary
 // digits of the first number are the polynomial's coefficients. The numbers are from Joe and Kuo: Constructing Sobol
 // sequences with better two-dimensional projections, 2008 (new-joe-kuo-6).
-var initial = [][]uint32{
+var sobolInitialNumbers = [][]uint32{
 	{3, 1}, {7, 1, 3}, {11, 1, 3, 1}, {13, 1, 1, 1}, {19, 1, 1, 3, 3}, {25, 1, 3, 5, 13}, {37, 1, 1, 5, 5, 17},
 	{41, 1, 1, 5, 5, 5}, {47, 1, 1, 7, 11, 19}, {55, 1, 1, 5, 1, 1}, {59, 1, 1, 1, 3, 11}, {61, 1, 3, 5, 5, 31},
 	{67, 1, 3, 3, 9, 7, 49}, {91, 1, 1, 1, 15, 21, 21}, {97, 1, 3, 1, 13, 27, 49}, {103, 1, 1, 1, 15, 7, 5},

@@ -19,7 +19,7 @@ func TestSobolNumbers(t *testing.T) {
 			got := uint32(0)
 			for k := range 3 {
 				if n>>k&1 != 0 {
-					got ^= directions[d][k]
+					got ^= sobolDirections[d][k]
 				}
 			}
 			if float64(got)/(1<<32) != x {
@@ -36,7 +36,7 @@ func TestSobolIsEven(t *testing.T) {
 		for _, d := range []int{0, 1, 7, 63, 64, 130} {
 			cells := make([]int, 256)
 			for n := range uint64(256) {
-				cells[int(256*sobol(mix(seed+uint64(d)*gamma), d, 512+n, seed))]++
+				cells[int(256*sobolCoordinate(splitMix64(seed+uint64(d)*gamma), d, 512+n, seed))]++
 			}
 			if slices.Min(cells) != 1 {
 				t.Errorf("seed %d: 256 points leave parts of dimension %d empty", seed, d)
@@ -44,7 +44,7 @@ func TestSobolIsEven(t *testing.T) {
 		}
 		boxes := map[[2]int]int{}
 		for n := range uint64(256) {
-			x, y := sobol(seed, 0, n, 0), sobol(seed+99, 1, n, 0)
+			x, y := sobolCoordinate(seed, 0, n, 0), sobolCoordinate(seed+99, 1, n, 0)
 			boxes[[2]int{int(x * 16), int(y * 16)}]++
 		}
 		if len(boxes) != 256 {

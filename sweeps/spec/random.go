@@ -19,7 +19,7 @@ import "hash/fnv"
 
 const gamma = 0x9e3779b97f4a7c15
 
-func mix(z uint64) uint64 {
+func splitMix64(z uint64) uint64 {
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb
 	return z ^ z>>31
@@ -33,12 +33,12 @@ func drawKey(seed uint64, path []string) uint64 {
 		_, _ = f.Write([]byte(name))
 		_, _ = f.Write([]byte{0})
 	}
-	return mix(mix(seed+gamma) ^ f.Sum64())
+	return splitMix64(splitMix64(seed+gamma) ^ f.Sum64())
 }
 
 // uniform01 is the random number of a draw and a try, strictly between 0 and 1.
 func uniform01(key uint64, draw int64, try int) float64 {
-	h := mix(key + gamma*(uint64(draw)+1))
-	h = mix(h + gamma*(uint64(try)+1))
+	h := splitMix64(key + gamma*(uint64(draw)+1))
+	h = splitMix64(h + gamma*(uint64(try)+1))
 	return (float64(h>>11) + 0.5) / (1 << 53)
 }

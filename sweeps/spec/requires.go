@@ -39,11 +39,11 @@ func (r requirement) Met(w sweeps.Worker) bool {
 // Remedy is empty, because the user wrote the requirement.
 func (r requirement) Remedy() string { return "" }
 
-// conditions calls fn with each condition of the requirements, and the names in it, until fn returns false.
-func (s *Spec) conditions(fn func(r requirement, names [][]string) bool) {
+// forEachRequiredCondition calls fn with each condition of the requirements, and the names in it, until fn returns false.
+func (s *Spec) forEachRequiredCondition(fn func(r requirement, names [][]string) bool) {
 	for _, r := range s.Requires {
-		r, is := r.(requirement)
-		if !is {
+		r, ok := r.(requirement)
+		if !ok {
 			continue
 		}
 		tree, err := parser.Parse(r.x.source)
@@ -51,10 +51,10 @@ func (s *Spec) conditions(fn func(r requirement, names [][]string) bool) {
 			continue // no worker was ever asked
 		}
 		for _, n := range conjuncts(tree.Node) {
-			names := linker{}
+			names := pathCollector{}
 			ast.Walk(&n, names)
 			part := &expression{source: n.String()}
-			if part.compileFor(workerEnvironment(sweeps.Worker{})) == nil && !fn(requirement{part}, slices.Collect(maps.Values(names))) {
+			if part.compileCondition(workerEnvironment(sweeps.Worker{})) == nil && !fn(requirement{part}, slices.Collect(maps.Values(names))) {
 				return
 			}
 		}
@@ -62,11 +62,11 @@ func (s *Spec) conditions(fn func(r requirement, names [][]string) bool) {
 }
 
 // NeverMet returns a condition of the requirements that no worker with these labels meets, whatever its machine is; empty if there is none.
-// Machines add the labels in ofMachine.
+// Machines add the labels in machineLabels.
 func (s *Spec) NeverMet(labels map[string]string) (never string) {
-	s.conditions(func(r requirement, names [][]string) bool {
+	s.forEachRequiredCondition(func(r requirement, names [][]string) bool {
 		ofMachine := slices.ContainsFunc(names, func(path []string) bool {
-			return len(path) != 2 || path[0] != "labels" || slices.Contains(ofMachine, path[1])
+			return len(path) != 2 || path[0] != "labels" || slices.Contains(machineLabels, path[1])
 		})
 		if !ofMachine && !r.Met(sweeps.Worker{Labels: labels}) {
 			never = r.x.source
@@ -78,32 +78,32 @@ func (s *Spec) NeverMet(labels map[string]string) (never string) {
 
 // Least returns the cores and the memory that a worker must have at least, as the requirements say: 0 if they do not.
 func (s *Spec) Least() (least sweeps.Resources) {
-	s.conditions(func(r requirement, names [][]string) bool {
-		about := func(what string) bool {
+	s.forEachRequiredCondition(func(r requirement, names [][]string) bool {
+		readsOnly := func(resource string) bool {
 			return !slices.ContainsFunc(names, func(path []string) bool {
-				return len(path) != 1 || !slices.Contains([]string{what, "KiB", "MiB", "GiB", "TiB"}, path[0])
+				return len(path) != 1 || !slices.Contains([]string{resource, "KiB", "MiB", "GiB", "TiB"}, path[0])
 			})
 		}
-		const most = 1 << 30 // cores, or MiB
+		const limit = 1 << 30 // cores, or MiB
 		switch {
-		case about("cpus"):
-			n := sort.Search(most, func(n int) bool { return r.Met(sweeps.Worker{Total: sweeps.Resources{CPUs: float64(n)}}) })
-			least.CPUs = max(least.CPUs, float64(n%most))
-		case about("memory"):
-			n := sort.Search(most, func(n int) bool { return r.Met(sweeps.Worker{Total: sweeps.Resources{Memory: int64(n) << 20}}) })
-			least.Memory = max(least.Memory, int64(n%most)<<20)
+		case readsOnly("cpus"):
+			n := sort.Search(limit, func(n int) bool { return r.Met(sweeps.Worker{Total: sweeps.Resources{CPUs: float64(n)}}) })
+			least.CPUs = max(least.CPUs, float64(n%limit))
+		case readsOnly("memory"):
+			n := sort.Search(limit, func(n int) bool { return r.Met(sweeps.Worker{Total: sweeps.Resources{Memory: int64(n) << 20}}) })
+			least.Memory = max(least.Memory, int64(n%limit)<<20)
 		}
 		return true
 	})
 	return least
 }
 
-// ofMachine are the labels that depend on the machine of a worker.
-var ofMachine = []string{"os", "arch", "host", "gpu", sweeps.LabelBF16}
+// machineLabels are the labels that depend on the machine of a worker.
+var machineLabels = []string{"os", "arch", "host", "gpu", sweeps.LabelBF16}
 
 // conjuncts returns the conditions that "and" joins.
 func conjuncts(n ast.Node) []ast.Node {
-	if both, is := n.(*ast.BinaryNode); is && (both.Operator == "and" || both.Operator == "&&") {
+	if both, ok := n.(*ast.BinaryNode); ok && (both.Operator == "and" || both.Operator == "&&") {
 		return append(conjuncts(both.Left), conjuncts(both.Right)...)
 	}
 	return []ast.Node{n}
@@ -115,23 +115,23 @@ func workerEnvironment(w sweeps.Worker) map[string]any {
 	if labels == nil {
 		labels = map[string]string{}
 	}
-	most := int64(0)
+	maxGPUMemory := int64(0)
 	for _, g := range w.GPUs {
-		most = max(most, g.Memory)
+		maxGPUMemory = max(maxGPUMemory, g.Memory)
 	}
 	return map[string]any{
 		"labels": labels,
 		"cpus":   w.Total.CPUs, "memory": int(w.Total.Memory),
-		"gpus": len(w.GPUs), "gpu_memory": int(most), "slots": w.Slots,
+		"gpus": len(w.GPUs), "gpu_memory": int(maxGPUMemory), "slots": w.Slots,
 		"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "TiB": 1 << 40,
 	}
 }
 
-// requires decodes the sweep's requirements: one formula, or a list of them.
-func (d *decoder) requires(n *yaml.Node) (list []sweeps.Requirement) {
-	for _, x := range d.formulas(n, "requirement") {
-		if err := x.compileFor(workerEnvironment(sweeps.Worker{})); err != nil {
-			d.explainRequirement(x, err)
+// decodeRequires decodes the sweep's requirements: one formula, or a list of them.
+func (d *decoder) decodeRequires(n *yaml.Node) (list []sweeps.Requirement) {
+	for _, x := range d.decodeExpressions(n, "requirement") {
+		if err := x.compileCondition(workerEnvironment(sweeps.Worker{})); err != nil {
+			d.reportRequirementError(x, err)
 			continue
 		}
 		list = append(list, requirement{x})
@@ -139,19 +139,19 @@ func (d *decoder) requires(n *yaml.Node) (list []sweeps.Requirement) {
 	return list
 }
 
-// compileFor compiles an expression that must be true or false, for an environment.
-func (x *expression) compileFor(env map[string]any) error {
+// compileCondition compiles an expression that must be true or false, for an environment.
+func (x *expression) compileCondition(env map[string]any) error {
 	options := append([]expr.Option{expr.Env(env), expr.AsBool()}, checkedArithmetic()...)
 	for name := range nondeterministic {
 		options = append(options, expr.DisableBuiltin(name))
 	}
-	program, err := guarded(func() (*vm.Program, error) { return expr.Compile(x.source, options...) })
+	program, err := catchPanic(func() (*vm.Program, error) { return expr.Compile(x.source, options...) })
 	x.program, x.result = program, kindBool
 	return err
 }
 
-// explainRequirement reports an error of compiling a requirement.
-func (d *decoder) explainRequirement(x *expression, err error) {
+// reportRequirementError reports an error of compiling a requirement.
+func (d *decoder) reportRequirementError(x *expression, err error) {
 	at, message := x.locateError(err)
 	switch name, unknown := strings.CutPrefix(message, "unknown name "); {
 	case unknown && nondeterministic[name] != "":
@@ -171,5 +171,5 @@ func (d *decoder) explainRequirement(x *expression, err error) {
 	default:
 		message += operatorHint(x.source, message)
 	}
-	d.errorAt(at, "%s: %s", x.owner, message)
+	d.errorAt(at, "%s: %s", x.subject, message)
 }

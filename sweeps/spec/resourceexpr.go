@@ -34,16 +34,16 @@ type resourceExpr struct {
 	inputs []*param
 }
 
-// resourceExpr decodes {expr: ...}. It returns nil after an error.
-func (d *decoder) resourceExpr(resource entry) *resourceExpr {
+// decodeResourceExpr decodes {expr: ...}. It returns nil after an error.
+func (d *decoder) decodeResourceExpr(resource entry) *resourceExpr {
 	owner := "resources." + resource.key
-	entries, _ := d.entries(resource.value, owner)
+	entries, _ := d.decodeMapping(resource.value, owner)
 	if len(entries) != 1 || entries[0].key != "expr" {
 		d.errorf(resource.value, "%s must be an amount, or a mapping with only the key expr; "+
 			"hint: compute it from the parameters with a quoted expression, as in %s: {expr: 'PARAMETER'}", owner, resource.key)
 		return nil
 	}
-	x := d.expression(entries[0].value, owner)
+	x := d.decodeExpression(entries[0].value, owner)
 	if x == nil {
 		return nil
 	}
@@ -69,18 +69,18 @@ func (d *decoder) compileResources(s *Spec) {
 		for _, p := range s.Space.params {
 			setNested(env, p.path, kindAny.exprType())
 		}
-		err := r.link(s.Space)
+		err := r.resolveInputs(s.Space)
 		if err == nil {
 			err = r.compileWith(false, expr.Env(env), expr.Patch(stringKeys{}))
 		}
 		var fe *file.Error
 		switch {
 		case errors.As(err, &fe) && unitMistake().MatchString(fe.Message):
-			d.errorAt(r.placeAt(fe.Column), "%s has an invalid unit; hint: multiply by KiB, MiB, GiB or TiB, as in 4 * GiB", r.owner)
+			d.errorAt(r.positionAt(fe.Column), "%s has an invalid unit; hint: multiply by KiB, MiB, GiB or TiB, as in 4 * GiB", r.subject)
 		case err != nil:
-			d.explain(r.expression, s.Space, err)
+			d.reportExpressionError(r.expression, s.Space, err)
 		}
-		for _, i := range r.refers {
+		for _, i := range r.inputParams {
 			r.inputs = append(r.inputs, s.Space.params[i])
 		}
 	}
@@ -148,7 +148,7 @@ func (r *resourceExpr) compute(params sweeps.Params, needs *sweeps.Resources) er
 			err = fmt.Errorf("the trial has no %s; hint: give a default, as in (%[1]s ?? 1)", r.inputs[i].name())
 		}
 	case err == nil:
-		err = r.set(result, needs)
+		err = r.storeResult(result, needs)
 	}
 	if err != nil {
 		return &evaluationError{x: r.expression, point: describePoint(r.inputs, values), reason: err.Error()}
@@ -156,10 +156,10 @@ func (r *resourceExpr) compute(params sweeps.Params, needs *sweeps.Resources) er
 	return nil
 }
 
-// set validates a result of the expression, and stores it in needs.
-func (r *resourceExpr) set(result any, needs *sweeps.Resources) error {
+// storeResult validates a result of the expression, and stores it in needs.
+func (r *resourceExpr) storeResult(result any, needs *sweeps.Resources) error {
 	isMemory := r.key == "memory" || r.key == "gpu_memory"
-	amount := asReal(result)
+	amount := exprResultToFloat(result)
 	if text, isText := result.(string); isText && isMemory {
 		size, err := bytesize.Parse(text)
 		if err != nil {
@@ -189,7 +189,7 @@ func (r *resourceExpr) set(result any, needs *sweeps.Resources) error {
 	case "cpus":
 		needs.CPUs = amount
 	case "gpus":
-		needs.GPUs = max(amount, leastGPUs)
+		needs.GPUs = max(amount, minGPUShare)
 	case "gpu_memory":
 		needs.GPUMemory = int64(amount)
 	case "memory":
@@ -228,14 +228,14 @@ func (p *Plan) Requests() ([]sweeps.Resources, error) {
 // have the same value of the slowest parameter.
 func (p *Plan) sampleTrials(yield func(sweeps.Planned) bool) {
 	tries, left := sampledOfGrid, p.RunCap()
-	if p.draws {
+	if p.isSampled {
 		tries = sampledOfDraws
 	}
-	atRandom := !p.draws && left == 0 && p.Size() > sampledOfGrid
+	atRandom := !p.isSampled && left == 0 && p.Size() > sampledOfGrid
 	next := int64(0)
 	for try := range tries {
 		if atRandom {
-			next = int64(mix(uint64(try)) % uint64(p.Size()))
+			next = int64(splitMix64(uint64(try)) % uint64(p.Size()))
 		}
 		i := p.Skip(next)
 		if i >= p.Size() && !atRandom {

@@ -60,19 +60,19 @@ func (s *Spec) GridSize(role Role) int64 {
 	return size
 }
 
-// last decodes the key last of a metric: a boolean, or the number of final values whose mean counts.
-func (d *decoder) last(n *yaml.Node, rule *sweeps.MetricRule) {
+// decodeLast decodes the key last of a metric: a boolean, or the number of final values whose mean counts.
+func (d *decoder) decodeLast(n *yaml.Node, rule *sweeps.MetricRule) {
 	var v any
 	if n.Kind == yaml.ScalarNode {
-		v, _ = scalar(n)
+		v, _ = parseScalar(n)
 	}
 	switch v := sweeps.Whole(v).(type) {
 	case bool:
 		rule.Last, rule.Confirmed = v, !v
 	case int64:
-		window, _ := d.whole(n, "last", 1, math.MaxInt32)
+		window, _ := d.decodeInt(n, "last", 1, math.MaxInt32)
 		rule.Window = int(window)
 	default:
-		d.errorf(n, "last must be true, false or the number of final values to average, not %s", describe(n))
+		d.errorf(n, "last must be true, false or the number of final values to average, not %s", describeNode(n))
 	}
 }

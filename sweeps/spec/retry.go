@@ -16,10 +16,10 @@ func (s *Spec) Timeout() time.Duration {
 	return s.Timeouts[len(s.Timeouts)-1]
 }
 
-// timeouts decodes the time limits of attempts: one, or a list.
-func (d *decoder) timeouts(n *yaml.Node) (limits []time.Duration) {
+// decodeTimeouts decodes the time limits of attempts: one, or a list.
+func (d *decoder) decodeTimeouts(n *yaml.Node) (limits []time.Duration) {
 	for i, item := range itemsOf(n) {
-		limits = append(limits, d.duration(item, "timeout"))
+		limits = append(limits, d.decodeDuration(item, "timeout"))
 		if i > 0 && limits[i] <= limits[i-1] {
 			d.errorf(item, "timeout: each time limit must be longer than the one before, as in timeout: [1h, 4h]")
 		}
@@ -27,10 +27,10 @@ func (d *decoder) timeouts(n *yaml.Node) (limits []time.Duration) {
 	return limits
 }
 
-// retryOn decodes the patterns of the failures that are tried again: one, or a list.
-func (d *decoder) retryOn(n *yaml.Node) (list []*regexp.Regexp) {
+// decodeRetryOn decodes the patterns of the failures that are tried again: one, or a list.
+func (d *decoder) decodeRetryOn(n *yaml.Node) (list []*regexp.Regexp) {
 	for _, item := range itemsOf(n) {
-		text, ok := d.text(item, "a failure to retry")
+		text, ok := d.decodeString(item, "a failure to retry")
 		if !ok {
 			continue
 		}

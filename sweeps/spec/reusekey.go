@@ -21,7 +21,7 @@ func (s *Spec) ReuseKey(program string) string {
 		env[name] = v
 	}
 	parts := []any{env, program}
-	if patterns := s.patterns(); len(patterns) > 0 {
+	if patterns := s.metricPatterns(); len(patterns) > 0 {
 		parts = append(parts, patterns)
 	}
 	if len(s.Outputs) > 0 { // without them, trials may have read each other's files
@@ -34,8 +34,8 @@ func (s *Spec) ReuseKey(program string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// patterns returns the patterns by which metrics are read, by the metric's name.
-func (s *Spec) patterns() map[string]any {
+// metricPatterns returns the patterns by which metrics are read, by the metric's name.
+func (s *Spec) metricPatterns() map[string]any {
 	patterns := map[string]any{}
 	for _, rule := range s.ReadRules() {
 		switch {

@@ -12,7 +12,7 @@ import (
 	"swath/sweeps"
 )
 
-// This file writes into sweep files what a user says elsewhere.
+// This file rewrites sweep files with values from the command line.
 
 // WithProgram returns a sweep file with another program.
 func WithProgram(source []byte, program string) []byte {
@@ -22,7 +22,7 @@ func WithProgram(source []byte, program string) []byte {
 // WithTrainerGPU returns the file with a request for one GPU, if all trials of a built-in trainer have device: gpu and the file says
 // nothing else about GPUs.
 func WithTrainerGPU(source []byte, file string) []byte {
-	keys := topLevel(source)
+	keys := topLevelValues(source)
 	if keys["trainer"] == nil {
 		return source
 	}
@@ -30,9 +30,9 @@ func WithTrainerGPU(source []byte, file string) []byte {
 	if err != nil || s.FixedDevice() != "gpu" || s.GivesGPU() || s.Resources.NoGPU {
 		return source
 	}
-	resources := inFlow(keys["resources"])
-	setEntry(resources, "gpus", nodeOf("1"))
-	return withKey(source, "resources", onLine(resources))
+	resources := flowStyleCopy(keys["resources"])
+	setEntry(resources, "gpus", parseNode("1"))
+	return withKey(source, "resources", marshalNode(resources))
 }
 
 // WithRunCap returns a sweep file with another run_cap.
@@ -43,12 +43,12 @@ func WithRunCap(source []byte, trials uint64) []byte {
 // WithObjective returns a sweep file with another objective. What else the file says under metric stays, except
 // the rules of another metric.
 func WithObjective(source []byte, o sweeps.Objective) []byte {
-	if LeavesObjective(source) && topLevel(source)["metrics"] == nil { // all metrics are recorded so far, and stay so
+	if LeavesObjective(source) && topLevelValues(source)["metrics"] == nil { // all metrics are recorded so far, and stay so
 		source = withKey(source, "metrics", "all")
 	}
-	metric := inFlow(topLevel(source)["metric"])
+	metric := flowStyleCopy(topLevelValues(source)["metric"])
 	if metric.Kind != yaml.MappingNode { // only the name
-		metric = inFlow(nil)
+		metric = flowStyleCopy(nil)
 	}
 	if !slices.ContainsFunc(metric.Content, func(n *yaml.Node) bool { return n.Value == o.Name }) { // the rules describe the previous objective
 		for i := len(metric.Content) - 2; i >= 0; i -= 2 {
@@ -59,25 +59,25 @@ func WithObjective(source []byte, o sweeps.Objective) []byte {
 	}
 	setEntry(metric, "name", &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: o.Name})
 	setEntry(metric, "goal", &yaml.Node{Kind: yaml.ScalarNode, Value: string(o.Goal)})
-	return withKey(source, "metric", onLine(metric))
+	return withKey(source, "metric", marshalNode(metric))
 }
 
 // LeavesObjective reports whether a sweep file has the key metric, and no value for it.
 func LeavesObjective(source []byte) bool {
-	metric, is := keys(source)["metric"]
-	return is && isNull(metric)
+	metric, ok := topLevelWithNulls(source)["metric"]
+	return ok && isNull(metric)
 }
 
 // WithUsualGoal returns a sweep file with the goal that its objective has by its name, if the file does not say the goal and a file without one
 // minimizes the wrong metric. Else it returns the file as it is. It is for new sweeps: those that have begun keep their goal.
 func WithUsualGoal(source []byte) []byte {
-	metric := topLevel(source)["metric"]
+	metric := topLevelValues(source)["metric"]
 	if metric == nil {
 		return source
 	}
-	name, goal := metric, entryOf(metric, "goal")
+	name, goal := metric, mappingValue(metric, "goal")
 	if metric.Kind == yaml.MappingNode {
-		name = entryOf(metric, "name")
+		name = mappingValue(metric, "name")
 	}
 	hasGoal := goal != nil && !isNull(goal)
 	if name == nil || name.Kind != yaml.ScalarNode || hasGoal || sweeps.InferGoal(name.Value) != sweeps.Maximize {
@@ -88,26 +88,26 @@ func WithUsualGoal(source []byte) []byte {
 
 // WithValue returns a sweep file in which a parameter has one value. change is NAME=VALUE; a dotted name is that of a parameter in a group.
 func WithValue(source []byte, change string) ([]byte, error) {
-	name, text, is := strings.Cut(change, "=")
-	if !is || name == "" {
+	name, text, ok := strings.Cut(change, "=")
+	if !ok || name == "" {
 		return nil, fmt.Errorf("%w: %q: expected NAME=VALUE, as in epochs=100", sweeps.ErrInvalid, change)
 	}
-	if _, err := written(text); err != nil {
+	if _, err := parseValue(text); err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", sweeps.ErrInvalid, change, err)
 	}
-	all := inFlow(topLevel(source)["parameters"])
+	all := flowStyleCopy(topLevelValues(source)["parameters"])
 	within := all
 	for group, rest, dotted := strings.Cut(name, "."); dotted; group, rest, dotted = strings.Cut(name, ".") {
-		inner := entryOf(entryOf(within, group), "parameters")
+		inner := mappingValue(mappingValue(within, group), "parameters")
 		if inner == nil {
 			break // the name itself has a dot
 		}
 		within, name = inner, rest
 	}
 	value := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
-	setEntry(value, "value", inFlow(nodeOf(text)))
+	setEntry(value, "value", flowStyleCopy(parseNode(text)))
 	setEntry(within, name, value)
-	return withKey(source, "parameters", onLine(all)), nil
+	return withKey(source, "parameters", marshalNode(all)), nil
 }
 
 // withKey returns a file with another value of a top-level key. All other lines keep their numbers, so that messages name the lines of the
@@ -120,7 +120,7 @@ func withKey(source []byte, key, value string) []byte {
 	}
 	lines := Lines(source)
 	from, to := -1, len(lines)
-	if root := (&decoder{meant: map[string]bool{}}).document(source); root != nil {
+	if root := (&decoder{intendedKeys: map[string]bool{}}).parseDocument(source); root != nil {
 		for i := 0; i+1 < len(root.Content); i += 2 {
 			switch at := root.Content[i]; {
 			case at.Value == key && at.Column == 1:
@@ -137,19 +137,19 @@ func withKey(source []byte, key, value string) []byte {
 				lines[i] = ""
 			}
 		}
-		if changed := []byte(strings.Join(lines, "\n")); topLevel(changed)[key] != nil { // else another key has an alias of the old value
+		if changed := []byte(strings.Join(lines, "\n")); topLevelValues(changed)[key] != nil { // else another key has an alias of the old value
 			return changed
 		}
 	}
 	return []byte(text + "\n" + value + "\n")
 }
 
-// inFlow returns a copy of a value that can be written in one line; an empty mapping for nil.
-func inFlow(n *yaml.Node) *yaml.Node {
+// flowStyleCopy returns a copy of a value that can be written in one line; an empty mapping for nil.
+func flowStyleCopy(n *yaml.Node) *yaml.Node {
 	if n == nil {
 		return &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
 	}
-	from := resolve(n)
+	from := resolveAlias(n)
 	out := &yaml.Node{Kind: from.Kind, Tag: from.Tag, Value: from.Value, Style: from.Style &^ (yaml.LiteralStyle | yaml.FoldedStyle)}
 	if from.Kind != yaml.ScalarNode {
 		out.Style = yaml.FlowStyle
@@ -157,13 +157,13 @@ func inFlow(n *yaml.Node) *yaml.Node {
 		out.Style = yaml.DoubleQuotedStyle
 	}
 	for _, inner := range from.Content {
-		out.Content = append(out.Content, inFlow(inner))
+		out.Content = append(out.Content, flowStyleCopy(inner))
 	}
 	return out
 }
 
-// onLine writes a value in one line.
-func onLine(n *yaml.Node) string {
+// marshalNode writes a value in one line.
+func marshalNode(n *yaml.Node) string {
 	text, err := yaml.Marshal(n)
 	if err != nil { // impossible: the value was read from a file
 		return "{}"
@@ -171,8 +171,8 @@ func onLine(n *yaml.Node) string {
 	return strings.TrimSpace(string(text))
 }
 
-// entryOf returns the value of a key; nil if n is no mapping, or lacks the key.
-func entryOf(n *yaml.Node, key string) *yaml.Node {
+// mappingValue returns the value of a key; nil if n is no mapping, or lacks the key.
+func mappingValue(n *yaml.Node, key string) *yaml.Node {
 	if n == nil || n.Kind != yaml.MappingNode {
 		return nil
 	}
@@ -185,7 +185,7 @@ func entryOf(n *yaml.Node, key string) *yaml.Node {
 }
 
 func setEntry(n *yaml.Node, key string, value *yaml.Node) {
-	if old := entryOf(n, key); old != nil {
+	if old := mappingValue(n, key); old != nil {
 		*old = *value
 		return
 	}

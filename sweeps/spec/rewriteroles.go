@@ -17,7 +17,7 @@ func WithRoles(source []byte, changes []string) ([]byte, error) {
 	if len(changes) == 0 {
 		return source, nil
 	}
-	all := inFlow(topLevel(source)["parameters"])
+	all := flowStyleCopy(topLevelValues(source)["parameters"])
 	found := map[string]*yaml.Node{}
 	collectParameters(all, "", found)
 	for _, change := range changes {
@@ -40,12 +40,12 @@ func WithRoles(source []byte, changes []string) ([]byte, error) {
 			if p.Kind == yaml.SequenceNode {
 				key = "values"
 			}
-			*p = *inFlow(nil)
+			*p = *flowStyleCopy(nil)
 			setEntry(p, key, &short)
 		}
 		setEntry(p, "role", &yaml.Node{Kind: yaml.ScalarNode, Value: role})
 	}
-	return withKey(source, "parameters", onLine(all)), nil
+	return withKey(source, "parameters", marshalNode(all)), nil
 }
 
 // collectParameters adds the parameters and groups of a mapping to found, by dotted name.
@@ -56,6 +56,6 @@ func collectParameters(group *yaml.Node, prefix string, found map[string]*yaml.N
 	for i := 0; i+1 < len(group.Content); i += 2 {
 		name, p := prefix+group.Content[i].Value, group.Content[i+1]
 		found[name] = p
-		collectParameters(entryOf(p, "parameters"), name+".", found)
+		collectParameters(mappingValue(p, "parameters"), name+".", found)
 	}
 }

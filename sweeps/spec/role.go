@@ -92,13 +92,13 @@ func InferRole(name string, values []any) Role {
 	if name == seedParameter {
 		return Average
 	}
-	name, last := inSnakeCase(name)
+	name, last := toSnakeCase(name)
 	switch {
-	case countOrSwitch().MatchString(last) || slices.ContainsFunc(values, isAmountOrSwitch):
+	case countOrSwitch().MatchString(last) || slices.ContainsFunc(values, isFractionOrBool):
 		return Tune
 	case seedName().MatchString(last), foldName().MatchString(last):
 		return Average
-	case counterName().MatchString(last) && countsUp(values): // split may also be a percentage, or the name of a method
+	case counterName().MatchString(last) && isCounterSequence(values): // split may also be a percentage, or the name of a method
 		return Average
 	case problemName().MatchString(name):
 		return Separate
@@ -106,8 +106,8 @@ func InferRole(name string, values []any) Role {
 	return Tune
 }
 
-// inSnakeCase returns a dotted name in lowercase with underscores, and its last part.
-func inSnakeCase(dotted string) (name, last string) {
+// toSnakeCase returns a dotted name in lowercase with underscores, and its last part.
+func toSnakeCase(dotted string) (name, last string) {
 	name = strings.ToLower(strings.ReplaceAll(wordBoundary().ReplaceAllString(dotted, "${1}_$2"), "-", "_"))
 	return name, name[strings.LastIndexByte(name, '.')+1:]
 }
@@ -118,19 +118,19 @@ func IsSeed(name string, value any) bool {
 }
 
 func isSeedName(name string) bool {
-	_, last := inSnakeCase(name)
+	_, last := toSnakeCase(name)
 	return seedName().MatchString(last)
 }
 
-// isAmountOrSwitch reports whether a value is a fraction or a boolean, and so cannot identify a seed, a fold or a dataset.
-func isAmountOrSwitch(v any) bool {
+// isFractionOrBool reports whether a value is a fraction or a boolean, and so cannot identify a seed, a fold or a dataset.
+func isFractionOrBool(v any) bool {
 	f, isFloat := v.(float64)
 	_, isBool := v.(bool)
 	return isBool || (isFloat && f != math.Trunc(f))
 }
 
-// countsUp reports whether the values are 0, 1, 2, ... or 1, 2, 3, ..., in any order.
-func countsUp(values []any) bool {
+// isCounterSequence reports whether the values are 0, 1, 2, ... or 1, 2, 3, ..., in any order.
+func isCounterSequence(values []any) bool {
 	sorted, ok := sortedNumbers(values)
 	if !ok || len(sorted) == 0 {
 		return false
@@ -145,10 +145,10 @@ func (p *param) ownRole() ParameterRole {
 	if r.Stated {
 		return r
 	}
-	values := slices.Concat(p.distinct, p.included)
+	values := slices.Concat(p.distinct, p.includeValues)
 	switch {
 	case p.dist == Constant:
-		values = slices.Concat(p.values, p.included)
+		values = slices.Concat(p.values, p.includeValues)
 	case p.dist == IntUniform && p.gridSize() <= 100:
 		for i := range p.gridSize() {
 			values = append(values, p.gridValue(i))
@@ -170,8 +170,8 @@ func (s *Space) roleOf(p *param) ParameterRole {
 		return ParameterRole{Name: own.Name, Role: r.Role, Stated: r.Stated, Follows: cmp.Or(r.Follows, r.Name)}
 	}
 	switch {
-	case p.couples != nil || p.row != nil:
-		if r := s.rowRole(cmp.Or(p.row, p)); r.Role != Tune && r.Name != own.Name && (r.Stated || own.Role == Tune) {
+	case p.zipMembers != nil || p.zipRow != nil:
+		if r := s.zipGroupRole(cmp.Or(p.zipRow, p)); r.Role != Tune && r.Name != own.Name && (r.Stated || own.Role == Tune) {
 			return follow(r)
 		}
 	case p.dist == Derived && own.Role == Tune:
@@ -179,7 +179,7 @@ func (s *Space) roleOf(p *param) ParameterRole {
 		// belongs to the dataset.
 		var separate []ParameterRole
 		tuned := false
-		for _, i := range p.expr.refers {
+		for _, i := range p.expr.inputParams {
 			switch r := s.roleOf(s.params[i]); {
 			case r.Role == Average: // settling changes even a constant seed
 				return follow(r)
@@ -197,12 +197,12 @@ func (s *Space) roleOf(p *param) ParameterRole {
 	return own
 }
 
-// rowRole returns the role of a zip group, which is that of a member whose value identifies the row. An inferred role
+// zipGroupRole returns the role of a zip group, which is that of a member whose value identifies the row. An inferred role
 // applies to the group only if the sweep varies something else, because a table of configurations may have a column of seeds.
-func (s *Space) rowRole(row *param) ParameterRole {
+func (s *Space) zipGroupRole(row *param) ParameterRole {
 	alone := !slices.ContainsFunc(s.params, func(q *param) bool { return q != row && q.gridSize() != 1 })
 	found := ParameterRole{Role: Tune}
-	for _, q := range row.couples {
+	for _, q := range row.zipMembers {
 		acceptsInferred := !alone && found.Role == Tune
 		if r := q.ownRole(); r.Role != Tune && (r.Stated || acceptsInferred) && allDiffer(q.distinct) {
 			found = r
@@ -219,9 +219,9 @@ func allDiffer(values []any) bool {
 	return len(seen) == len(values)
 }
 
-// role decodes the role key of a parameter or of a group.
-func (d *decoder) role(n *yaml.Node, name string) Role {
-	text, ok := d.text(n, "role")
+// decodeRole decodes the role key of a parameter or of a group.
+func (d *decoder) decodeRole(n *yaml.Node, name string) Role {
+	text, ok := d.decodeString(n, "role")
 	if ok && !slices.Contains(roleNames, text) {
 		d.errorf(n, "unknown role %q of parameter %q: use tune, average, separate or compare%s", shorten(text), name, suggest.DidYouMean(text, roleNames))
 		return ""

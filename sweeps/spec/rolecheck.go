@@ -9,23 +9,23 @@ import (
 
 // checkRoles reports the roles that the method cannot honor, and warns of a search that tunes a seed, a fold or a dataset.
 func (d *decoder) checkRoles(s *Spec) {
-	if len(d.errs) > 0 || d.fixed != nil {
+	if len(d.errs) > 0 || d.fixedValues != nil {
 		return
 	}
-	warn := func(at place, format string, args ...any) {
-		d.warned = append(d.warned, s.errorAt(at, format, args...))
+	warn := func(at position, format string, args ...any) {
+		d.warnings = append(d.warnings, s.errorAt(at, format, args...))
 	}
-	space, crossed := s.Space, s.crossing()
+	space, crossed := s.Space, s.roleGrid()
 	for _, p := range space.params {
 		if p.dist == Constant || p.isComputed() {
 			continue
 		}
 		r := space.roleOf(p)
-		hasOneValue := p.row == nil && p.gridSize() == 1
+		hasOneValue := p.zipRow == nil && p.gridSize() == 1
 		if r.Role == Tune || r.Follows != "" || hasOneValue {
 			continue
 		}
-		if at, has := s.places.keys["early_terminate"]; has {
+		if at, has := s.positions.keys["early_terminate"]; has {
 			if text := MixedProblems(s.EarlyStop, r); text != "" {
 				warn(at, "%s", text)
 			}
@@ -36,12 +36,12 @@ func (d *decoder) checkRoles(s *Spec) {
 		switch {
 		case s.Method == Grid, s.Trainer == Imported:
 		case !r.Stated && s.Method.Searches():
-			warn(p.at, "%s", tunesRole(s, p, r))
+			warn(p.at, "%s", tunedRoleWarning(s, p, r))
 		case !r.Stated:
 		case crossed == nil && s.Unique && s.RunCap > 0:
 			d.errorAt(p.at, "role: %s of %q cannot be combined with unique and run_cap, which run arbitrary combinations; hint: remove unique", r.Role, r.Name)
 		case crossed == nil && s.Unique:
-		case p.row != nil && space.roleOf(p.row).Role != r.Role:
+		case p.zipRow != nil && space.roleOf(p.zipRow).Role != r.Role:
 			d.errorAt(p.at, "role: %s needs a different value of %q in each row of zip; hint: take the parameter out of zip, or use method: grid", r.Role, r.Name)
 		case r.Role == Average && s.Method.Promotes():
 			d.errorAt(p.at, "role: average cannot be combined with method %s; hint: use method: bayes, or fix %q to one value", s.Method, r.Name)
@@ -49,8 +49,8 @@ func (d *decoder) checkRoles(s *Spec) {
 			d.errorAt(p.at, "role: average cannot be combined with define_by_run; hint: loop over %q in the trial, and report the mean", r.Name)
 		case p.when != nil:
 			d.errorAt(p.at, "role: %s cannot be combined with when; hint: remove the condition of %q, or use method: grid", r.Role, r.Name)
-		case p.gridSize() == 0 || crossed.runs > maxCrossed || crossed.problems > maxCrossed:
-			d.errorAt(p.at, "role: %s runs every value of %q, which allows at most %d combinations; hint: list a few values", r.Role, r.Name, maxCrossed)
+		case p.gridSize() == 0 || crossed.runs > maxRoleCombinations || crossed.problems > maxRoleCombinations:
+			d.errorAt(p.at, "role: %s runs every value of %q, which allows at most %d combinations; hint: list a few values", r.Role, r.Name, maxRoleCombinations)
 		}
 	}
 	if crossed == nil || len(d.errs) > 0 {
@@ -61,25 +61,25 @@ func (d *decoder) checkRoles(s *Spec) {
 		conditions = append(conditions, space.params[i].when)
 	}
 	for _, x := range conditions {
-		for _, i := range x.refers {
+		for _, i := range x.inputParams {
 			if r := space.roleOf(space.params[i]); r.Stated && r.Role == Average && space.params[i].dist != Constant {
-				d.errorAt(x.at, "%s reads %q, but each configuration runs with all of its values; hint: remove the condition, or use method: grid", x.owner, r.Name)
+				d.errorAt(x.at, "%s reads %q, but each configuration runs with all of its values; hint: remove the condition, or use method: grid", x.subject, r.Name)
 			}
 		}
 	}
 	if each := s.PlannedTrials(); crossed.runs > 1 && s.RunCap%each != 0 {
-		warn(s.places.keys["run_cap"], "run_cap counts trials, and each configuration takes %d, so the last one is incomplete; hint: write run_cap: %d", each, (s.RunCap/each+1)*each)
+		warn(s.positions.keys["run_cap"], "run_cap counts trials, and each configuration takes %d, so the last one is incomplete; hint: write run_cap: %d", each, (s.RunCap/each+1)*each)
 	}
 }
 
-// tunesRole describes the harm of searching over a parameter whose name suggests another role.
-func tunesRole(s *Spec, p *param, r ParameterRole) string {
+// tunedRoleWarning describes the harm of searching over a parameter whose name suggests another role.
+func tunedRoleWarning(s *Spec, p *param, r ParameterRole) string {
 	const keep = "role: tune keeps the search as it is"
 	if r.Role == Separate {
 		return fmt.Sprintf("method %s tunes %q, so it favors the easiest value; hint: add role: separate to the parameter to find the best configuration for each value; %s", s.Method, r.Name, keep)
 	}
 	fix := "add role: average to the parameter to run each configuration with all of its values"
-	listed := p.row != nil || (p.gridSize() > 0 && p.gridSize() <= 20)
+	listed := p.zipRow != nil || (p.gridSize() > 0 && p.gridSize() <= 20)
 	switch {
 	case s.Method.Promotes():
 		fix = "give it one value"
@@ -116,13 +116,13 @@ func (s *Spec) RoleNotes() (notes []string) {
 
 // withoutRoles returns a copy of the parameters key without the roles, which do not change the trials of a grid.
 func withoutRoles(parameters *yaml.Node) *yaml.Node {
-	if parameters == nil || resolve(parameters).Kind != yaml.MappingNode {
+	if parameters == nil || resolveAlias(parameters).Kind != yaml.MappingNode {
 		return parameters
 	}
-	out := *resolve(parameters)
+	out := *resolveAlias(parameters)
 	out.Content = slices.Clone(out.Content)
 	for i := 1; i < len(out.Content); i += 2 {
-		from := resolve(out.Content[i])
+		from := resolveAlias(out.Content[i])
 		if from.Kind != yaml.MappingNode {
 			continue
 		}

@@ -17,34 +17,34 @@ import (
 //
 // The indices come in blocks of Plan.repeat trials, one block for each configuration. Problems take turns.
 
-// maxCrossed limits the combinations of averaged values, and those of separate values.
-const maxCrossed = 1000
+// maxRoleCombinations limits the combinations of averaged values, and those of separate values.
+const maxRoleCombinations = 1000
 
-// crossing has the parameters that a method must not choose, as indices into Space.params.
-type crossing struct {
-	averaged, separate []int
-	runs, problems     int64 // the numbers of their combinations
+// roleGrid has the parameters that a method must not choose, as indices into Space.params.
+type roleGrid struct {
+	averagedParams, separateParams []int
+	runs, problems                 int64 // the numbers of their combinations
 }
 
-// crossing returns nil if the method chooses all parameters. A grid has every combination anyway, and an import chooses nothing.
-func (s *Spec) crossing() *crossing {
-	if s.Trainer == Imported || s.enumerates() {
+// roleGrid returns nil if the method chooses all parameters. A grid has every combination anyway, and an import chooses nothing.
+func (s *Spec) roleGrid() *roleGrid {
+	if s.Trainer == Imported || s.enumeratesGrid() {
 		return nil
 	}
-	c := &crossing{runs: 1, problems: 1}
+	c := &roleGrid{runs: 1, problems: 1}
 	for i, p := range s.Space.params {
 		if !p.isChosenByMethod() {
 			continue
 		}
-		size := min(p.gridSize(), maxCrossed+1)
+		size := min(p.gridSize(), maxRoleCombinations+1)
 		switch r := s.Space.roleOf(p); {
 		case r.Stated && r.Role == Average:
-			c.averaged, c.runs = append(c.averaged, i), min(c.runs*size, maxCrossed+1)
+			c.averagedParams, c.runs = append(c.averagedParams, i), min(c.runs*size, maxRoleCombinations+1)
 		case r.Stated && r.Role.Splits():
-			c.separate, c.problems = append(c.separate, i), min(c.problems*size, maxCrossed+1)
+			c.separateParams, c.problems = append(c.separateParams, i), min(c.problems*size, maxRoleCombinations+1)
 		}
 	}
-	if len(c.averaged)+len(c.separate) == 0 {
+	if len(c.averagedParams)+len(c.separateParams) == 0 {
 		return nil
 	}
 	return c
@@ -54,118 +54,118 @@ func (s *Spec) crossing() *crossing {
 // parameters whose role the file does not state, so those add none.
 func (s *Spec) PlannedTrials() int64 {
 	n := int64(max(s.Repeat, 1))
-	if s.Space == nil || s.enumerates() {
+	if s.Space == nil || s.enumeratesGrid() {
 		return n * max(s.GridSize(Average), 1)
 	}
-	if c := s.crossing(); c != nil {
+	if c := s.roleGrid(); c != nil {
 		n *= c.runs
 	}
 	return n
 }
 
-// enumerates reports whether the method runs every combination of a grid, in any order.
-func (s *Spec) enumerates() bool {
-	shuffles := s.Method == Random && s.Unique && s.Space.countable(int64(max(s.Repeat, 1)))
+// enumeratesGrid reports whether the method runs every combination of a grid, in any order.
+func (s *Spec) enumeratesGrid() bool {
+	shuffles := s.Method == Random && s.Unique && s.Space.isEnumerable(int64(max(s.Repeat, 1)))
 	return s.Method == Grid || shuffles
 }
 
-// cross adapts the plan of a method that draws to the file's stated roles.
-func (p *Plan) cross() {
-	p.crossed = p.spec.crossing()
-	if p.crossed == nil {
+// applyRoleGrid adapts the plan of a method that draws to the file's stated roles.
+func (p *Plan) applyRoleGrid() {
+	p.roleGrid = p.spec.roleGrid()
+	if p.roleGrid == nil {
 		return
 	}
 	p.repeat = p.spec.PlannedTrials()
 	if b := p.spec.Budget; b != nil {
-		size := min(b.size(p.spec.Method), math.MaxInt64/p.crossed.problems)
-		if size < math.MaxInt64/p.crossed.problems {
-			p.size = min((size+p.spec.baselines())*p.crossed.problems, cmp.Or(p.spec.RunCap, math.MaxInt64))
+		size := min(b.trialCount(p.spec.Method), math.MaxInt64/p.roleGrid.problems)
+		if size < math.MaxInt64/p.roleGrid.problems {
+			p.size = min((size+p.spec.baselineCount())*p.roleGrid.problems, cmp.Or(p.spec.RunCap, math.MaxInt64))
 		}
 	}
 }
 
-// combination returns the n-th combination of the values of some parameters, by name. The last parameter changes fastest.
-func (s *Space) combination(params []int, n int64) map[string]any {
+// nthCombination returns the n-th combination of the values of some parameters, by name. The last parameter changes fastest.
+func (s *Space) nthCombination(params []int, n int64) map[string]any {
 	values := map[string]any{}
 	for _, i := range slices.Backward(params) {
 		p := s.params[i]
 		at := n % p.gridSize()
 		n /= p.gridSize()
 		values[p.name()] = p.gridValue(at)
-		for _, member := range p.couples {
+		for _, member := range p.zipMembers {
 			values[member.name()] = member.distinct[at]
 		}
 	}
 	return values
 }
 
-// pinned returns a copy of the spec in which some parameters are constants.
-func (s *Spec) pinned(values map[string]any) *Spec {
+// withConstants returns a copy of the spec in which some parameters are constants.
+func (s *Spec) withConstants(values map[string]any) *Spec {
 	out, space := *s, *s.Space
 	out.Space, out.Include = &space, nil
 	space.params = slices.Clone(space.params)
 	for i, p := range space.params {
-		if v, is := values[p.name()]; is && p.row == nil {
-			space.params[i] = &param{path: p.path, at: p.at, dist: Constant, values: []any{v}, kind: p.kind, couples: p.couples}
+		if v, ok := values[p.name()]; ok && p.zipRow == nil {
+			space.params[i] = &param{path: p.path, at: p.at, dist: Constant, values: []any{v}, kind: p.kind, zipMembers: p.zipMembers}
 		}
 	}
 	return &out
 }
 
-// problem returns the search of one combination of separate values, and these values.
-func (p *Plan) problem(n int64) (*Plan, map[string]any, error) {
-	separate := p.spec.Space.combination(p.crossed.separate, n)
-	values := p.spec.Space.combination(p.crossed.averaged, 0)
+// problemPlan returns the search of one combination of separate values, and these values.
+func (p *Plan) problemPlan(n int64) (*Plan, map[string]any, error) {
+	separate := p.spec.Space.nthCombination(p.roleGrid.separateParams, n)
+	values := p.spec.Space.nthCombination(p.roleGrid.averagedParams, 0)
 	maps.Copy(values, separate)
-	s := p.spec.pinned(values)
+	s := p.spec.withConstants(values)
 	for _, start := range p.spec.Include {
 		elsewhere := slices.ContainsFunc(start.Space.params, func(q *param) bool {
-			v, is := separate[q.name()]
-			return is && q.dist == Constant && !equalValues(v, q.values[0])
+			v, ok := separate[q.name()]
+			return ok && q.dist == Constant && !equalValues(v, q.values[0])
 		})
 		if !elsewhere {
-			s.Include = append(s.Include, start.pinned(values))
+			s.Include = append(s.Include, start.withConstants(values))
 		}
 	}
 	if s.RunCap > 0 { // a Latin hypercube has a layer for each configuration of the problem
-		s.RunCap = ((s.RunCap-1)/p.repeat/p.crossed.problems + 1) * int64(max(s.Repeat, 1))
+		s.RunCap = ((s.RunCap-1)/p.repeat/p.roleGrid.problems + 1) * int64(max(s.Repeat, 1))
 	}
-	search, err := s.plan()
+	search, err := s.uncheckedPlan()
 	return search, separate, err
 }
 
-// crossedAt computes a trial that does not depend on results.
-func (p *Plan) crossedAt(index int64) (sweeps.Planned, error) {
+// roleGridTrialAt computes a trial that does not depend on results.
+func (p *Plan) roleGridTrialAt(index int64) (sweeps.Planned, error) {
 	block := index / p.repeat
-	search, _, err := p.problem(block % p.crossed.problems)
+	search, _, err := p.problemPlan(block % p.roleGrid.problems)
 	if err != nil {
 		return sweeps.Planned{}, err
 	}
-	planned, err := search.own(block / p.crossed.problems * search.repeat)
+	planned, err := search.baseTrialAt(block / p.roleGrid.problems * search.repeat)
 	if err != nil {
 		return sweeps.Planned{}, err
 	}
-	return p.inBlock(index, planned)
+	return p.withSeedAndFold(index, planned)
 }
 
-// inBlock gives a planned trial its index, and the averaged values and the seed of its place in the block.
-func (p *Plan) inBlock(index int64, t sweeps.Planned) (sweeps.Planned, error) {
+// withSeedAndFold gives a planned trial its index, and the averaged values and the seed of its place in the block.
+func (p *Plan) withSeedAndFold(index int64, t sweeps.Planned) (sweeps.Planned, error) {
 	place := index % p.repeat
-	values := p.spec.Space.combination(p.crossed.averaged, place%p.crossed.runs)
+	values := p.spec.Space.nthCombination(p.roleGrid.averagedParams, place%p.roleGrid.runs)
 	if p.spec.Repeat > 0 {
-		values[seedParameter] = int64(p.spec.Seed) + place/p.crossed.runs
+		values[seedParameter] = int64(p.spec.Seed) + place/p.roleGrid.runs
 	}
-	params, err := p.spec.vary(t.Params, values)
+	params, err := p.spec.overrideParams(t.Params, values)
 	if err != nil {
 		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
 	t.Index, t.Params = index, params
-	t.ID = p.id(params, index/p.repeat)
+	t.ID = p.trialID(params, index/p.repeat)
 	return t, nil
 }
 
-// vary returns the parameters of a trial with some other values, by dotted name. Expressions are computed again.
-func (s *Spec) vary(from sweeps.Params, values map[string]any) (sweeps.Params, error) {
+// overrideParams returns the parameters of a trial with some other values, by dotted name. Expressions are computed again.
+func (s *Spec) overrideParams(from sweeps.Params, values map[string]any) (sweeps.Params, error) {
 	space := s.Space
 	if s.IsBaseline(from) { // expressions must not read the parameters that it omits
 		baseline, err := s.baselinePlan()
@@ -179,7 +179,7 @@ func (s *Spec) vary(from sweeps.Params, values map[string]any) (sweeps.Params, e
 		if p.isComputed() {
 			continue
 		}
-		if v, is := values[p.name()]; is {
+		if v, ok := values[p.name()]; ok {
 			e.set(i, v)
 		} else if v, had := from.Get(p.name()); had {
 			e.set(i, v)
@@ -188,49 +188,49 @@ func (s *Spec) vary(from sweeps.Params, values map[string]any) (sweeps.Params, e
 	if err := e.deriveAll(); err != nil {
 		return nil, err
 	}
-	params := space.assemble(e.values, e.known)
+	params := space.buildParams(e.values, e.isKnown)
 	for name, v := range from {
-		if space.lacks(name) {
+		if space.lacksParameter(name) {
 			params[name] = v
 		}
 	}
-	if seed, is := values[seedParameter]; is && space.lacks(seedParameter) {
+	if seed, ok := values[seedParameter]; ok && space.lacksParameter(seedParameter) {
 		params[seedParameter] = seed
 	}
 	return params, nil
 }
 
-// proposeCrossed is Propose for a plan with stated roles. A new configuration goes to the problem that has had the fewest trials,
+// proposeWithRoles is Propose for a plan with stated roles. A new configuration goes to the problem that has had the fewest trials,
 // and whose search has something to propose.
-func (p *Plan) proposeCrossed(index int64, trials []*sweeps.Trial, earlier prior) (sweeps.Planned, error) {
+func (p *Plan) proposeWithRoles(index int64, trials []*sweeps.Trial, earlier priorTrials) (sweeps.Planned, error) {
 	block := index / p.repeat
 	if i := slices.IndexFunc(trials, func(t *sweeps.Trial) bool { return t.Index/p.repeat == block }); i >= 0 {
-		return p.inBlock(index, sweeps.Planned{Params: trials[i].Params, Why: "the same configuration with another seed or fold"})
+		return p.withSeedAndFold(index, sweeps.Planned{Params: trials[i].Params, Why: "the same configuration with another seed or fold"})
 	}
 	type turn struct {
 		problem int64
 		trials  []*sweeps.Trial
 		planned int // trials that were added do not use up its turns
 	}
-	turns := make([]turn, p.crossed.problems)
-	for n := range p.crossed.problems {
-		own := having(trials, p.spec.Space.combination(p.crossed.separate, n))
-		turns[n] = turn{n, own, len(slices.DeleteFunc(slices.Clone(own), isAdded))}
+	turns := make([]turn, p.roleGrid.problems)
+	for n := range p.roleGrid.problems {
+		own := trialsWithValues(trials, p.spec.Space.nthCombination(p.roleGrid.separateParams, n))
+		turns[n] = turn{n, own, len(slices.DeleteFunc(slices.Clone(own), isAddedTrial))}
 	}
 	slices.SortStableFunc(turns, func(a, b turn) int { return a.planned - b.planned })
 	none := ErrSearched
 	for _, next := range turns {
-		search, values, err := p.problem(next.problem)
+		search, values, err := p.problemPlan(next.problem)
 		if err != nil {
 			return sweeps.Planned{}, err
 		}
 		own := index // promotions refer to other trials by their real indices
 		if p.spec.Budget == nil {
-			own = p.renumber(next.trials, search.repeat)
+			own = p.renumberTrials(next.trials, search.repeat)
 		}
-		switch planned, err := search.propose(own, next.trials, earlier.having(values)); {
+		switch planned, err := search.propose(own, next.trials, earlier.withValues(values)); {
 		case err == nil:
-			return p.inBlock(index, planned)
+			return p.withSeedAndFold(index, planned)
 		case errors.Is(err, sweeps.ErrNotYet):
 			none = err
 		case errors.As(err, new(*sweeps.StalledError)): // the other problems may still improve
@@ -244,9 +244,9 @@ func (p *Plan) proposeCrossed(index int64, trials []*sweeps.Trial, earlier prior
 	return sweeps.Planned{}, none
 }
 
-// renumber replaces the trials of a problem with copies that have the indices of the problem's own search, whose blocks have a
+// renumberTrials replaces the trials of a problem with copies that have the indices of the problem's own search, whose blocks have a
 // given size. It returns the first index of the next block.
-func (p *Plan) renumber(trials []*sweeps.Trial, size int64) int64 {
+func (p *Plan) renumberTrials(trials []*sweeps.Trial, size int64) int64 {
 	numbers := map[int64]int64{}
 	for i, t := range trials {
 		block := t.Index / p.repeat
@@ -259,8 +259,8 @@ func (p *Plan) renumber(trials []*sweeps.Trial, size int64) int64 {
 	return int64(len(numbers)) * size
 }
 
-// having returns the trials that have no other values than the given ones.
-func having(trials []*sweeps.Trial, values map[string]any) []*sweeps.Trial {
+// trialsWithValues returns the trials that have no other values than the given ones.
+func trialsWithValues(trials []*sweeps.Trial, values map[string]any) []*sweeps.Trial {
 	return slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool {
 		for name, want := range values {
 			if v, has := t.Params.Get(name); has && !equalValues(v, want) {

@@ -24,7 +24,7 @@ func roundedComparisons() (options []expr.Option) {
 	} {
 		options = append(options,
 			expr.Function(op.name, func(args ...any) (any, error) {
-				a, b := asReal(args[0]), asReal(args[1])
+				a, b := exprResultToFloat(args[0]), exprResultToFloat(args[1])
 				if sweeps.Near(a, b) {
 					a = b
 				}
@@ -38,8 +38,8 @@ func roundedComparisons() (options []expr.Option) {
 // hasConditions reports whether rounding errors could decide which points the space has.
 func (s *Space) hasConditions() bool { return len(s.constraints)+len(s.conditional) > 0 }
 
-// widened returns a span that includes the numbers that differ from its ends by rounding errors.
-func (s span) widened() span {
+// withRoundingMargin returns an interval that includes the numbers that differ from its ends by rounding errors.
+func (s interval) withRoundingMargin() interval {
 	const slack = 2 * sweeps.RoundingError
-	return span{min(s.lo*(1-slack), s.lo*(1+slack)), max(s.hi*(1-slack), s.hi*(1+slack)), s.whole}
+	return interval{min(s.lo*(1-slack), s.lo*(1+slack)), max(s.hi*(1-slack), s.hi*(1+slack)), s.isInteger}
 }

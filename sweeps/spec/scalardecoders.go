@@ -11,19 +11,19 @@ import (
 	"swath/sweeps"
 )
 
-// text returns a scalar that is meant as a string. A number or a boolean is taken as
+// decodeString returns a scalar that is meant as a string. A number or a boolean is taken as
 // it is written.
-func (d *decoder) text(n *yaml.Node, what string) (string, bool) {
+func (d *decoder) decodeString(n *yaml.Node, what string) (string, bool) {
 	if n.Kind != yaml.ScalarNode || isNull(n) {
-		d.errorf(n, "%s must be a string, not %s", what, describe(n))
+		d.errorf(n, "%s must be a string, not %s", what, describeNode(n))
 		return "", false
 	}
 	return strings.ToValidUTF8(n.Value, "\uFFFD"), true
 }
 
-// word is a text that is not empty and has no zero byte.
-func (d *decoder) word(n *yaml.Node, what string) (string, bool) {
-	s, ok := d.text(n, what)
+// decodeNonEmptyString also rejects a NUL byte.
+func (d *decoder) decodeNonEmptyString(n *yaml.Node, what string) (string, bool) {
+	s, ok := d.decodeString(n, what)
 	if !ok {
 		return "", false
 	}
@@ -34,24 +34,24 @@ func (d *decoder) word(n *yaml.Node, what string) (string, bool) {
 	return s, true
 }
 
-// boolean returns a truth value.
-func (d *decoder) boolean(n *yaml.Node, what string) bool {
+// decodeBool decodes true or false.
+func (d *decoder) decodeBool(n *yaml.Node, what string) bool {
 	if n.Kind == yaml.ScalarNode {
-		if v, err := scalar(n); err == nil {
-			if b, is := v.(bool); is {
+		if v, err := parseScalar(n); err == nil {
+			if b, ok := v.(bool); ok {
 				return b
 			}
 		}
 	}
-	d.errorf(n, "%s must be true or false, not %s", what, describe(n))
+	d.errorf(n, "%s must be true or false, not %s", what, describeNode(n))
 	return false
 }
 
-// whole returns an integer between two bounds.
-func (d *decoder) whole(n *yaml.Node, what string, least, most int64) (int64, bool) {
+// decodeInt returns an integer between two bounds.
+func (d *decoder) decodeInt(n *yaml.Node, what string, minimum, maximum int64) (int64, bool) {
 	var v any
 	if n.Kind == yaml.ScalarNode {
-		v, _ = scalar(n)
+		v, _ = parseScalar(n)
 	}
 	i, ok := sweeps.Whole(v).(int64)
 	if !ok {
@@ -59,28 +59,28 @@ func (d *decoder) whole(n *yaml.Node, what string, least, most int64) (int64, bo
 		if _, err := strconv.ParseInt(n.Value, 10, 64); err == nil {
 			hint = "; hint: remove the quotes"
 		}
-		d.errorf(n, "%s must be an integer, not %s%s", what, describe(n), hint)
-		return least, false
+		d.errorf(n, "%s must be an integer, not %s%s", what, describeNode(n), hint)
+		return minimum, false
 	}
-	if i < least || i > most {
-		if most == math.MaxInt64 {
-			d.errorf(n, "%s must be at least %d, not %d", what, least, i)
+	if i < minimum || i > maximum {
+		if maximum == math.MaxInt64 {
+			d.errorf(n, "%s must be at least %d, not %d", what, minimum, i)
 		} else {
-			d.errorf(n, "%s must be between %d and %d, not %d", what, least, most, i)
+			d.errorf(n, "%s must be between %d and %d, not %d", what, minimum, maximum, i)
 		}
-		return least, false
+		return minimum, false
 	}
 	return i, true
 }
 
-// duration returns a positive length of time.
-func (d *decoder) duration(n *yaml.Node, what string) time.Duration {
+// decodeDuration returns a positive length of time.
+func (d *decoder) decodeDuration(n *yaml.Node, what string) time.Duration {
 	if n.Kind == yaml.ScalarNode {
-		if why := clock(n.Value); why != "" {
+		if why := clockNotationHint(n.Value); why != "" {
 			d.errorf(n, "%s: %s", what, why)
 			return 0
 		}
-		if v, err := scalar(n); err == nil {
+		if v, err := parseScalar(n); err == nil {
 			switch v := v.(type) {
 			case int64:
 				if v > 0 && v <= int64(math.MaxInt64/time.Second) {
@@ -97,6 +97,6 @@ func (d *decoder) duration(n *yaml.Node, what string) time.Duration {
 			}
 		}
 	}
-	d.errorf(n, "%s must be a duration such as 90s, 2h or 1h30m, or a positive number of seconds, not %s", what, describe(n))
+	d.errorf(n, "%s must be a duration such as 90s, 2h or 1h30m, or a positive number of seconds, not %s", what, describeNode(n))
 	return 0
 }

@@ -20,12 +20,12 @@ import (
 const (
 	curlyQuotes = "“”„‟‘’‚‛«»＂＇"
 	longDashes  = "−–—‒―‐‑－"
-	// hidden are invisible characters: spaces that YAML does not treat as spaces, and marks without a width.
-	hidden = "\u00a0\u2007\u202f\u3000\u200b\u2060\ufeff\u00ad\u200e\u200f"
+	// invisibleChars are invisible characters: spaces that YAML does not treat as spaces, and marks without a width.
+	invisibleChars = "\u00a0\u2007\u202f\u3000\u200b\u2060\ufeff\u00ad\u200e\u200f"
 )
 
-// ascii replaces typographic characters by the ASCII characters that they stand for.
-var ascii = strings.NewReplacer(
+// asciiReplacer replaces typographic characters by the ASCII characters that they stand for.
+var asciiReplacer = strings.NewReplacer(
 	"−", "-", "–", "-", "—", "-", "‒", "-", "―", "-", "‐", "-", "‑", "-", "－", "-", "＋", "+", "．", ".",
 	"０", "0", "１", "1", "２", "2", "３", "3", "４", "4", "５", "5", "６", "6", "７", "7", "８", "8", "９", "9")
 
@@ -34,9 +34,9 @@ var (
 	decimalComma = lazyregexp.New(`^[-+]?[0-9]+,[0-9]+$`)
 )
 
-// typographic describes the characters of a text that a rich-text editor, a chat app or a keyboard for another script
+// typographyWarning describes the characters of a text that a rich-text editor, a chat app or a keyboard for another script
 // has changed; empty if there are none.
-func typographic(text string, plainText bool) string {
+func typographyWarning(text string, plainText bool) string {
 	first, width := utf8.DecodeRuneInString(text)
 	next, _ := utf8.DecodeRuneInString(text[width:])
 	if strings.ContainsRune(longDashes, first) && (unicode.IsLetter(next) || strings.ContainsRune("-"+longDashes, next)) {
@@ -45,7 +45,7 @@ func typographic(text string, plainText bool) string {
 	if !plainText {
 		return ""
 	}
-	if i := strings.IndexAny(text, hidden); i >= 0 {
+	if i := strings.IndexAny(text, invisibleChars); i >= 0 {
 		r, _ := utf8.DecodeRuneInString(text[i:])
 		return fmt.Sprintf("%q contains an invisible character (%U); hint: remove it, or replace it with an ordinary space", text, r)
 	}
@@ -58,7 +58,7 @@ func typographic(text string, plainText bool) string {
 	if isNumber(text) {
 		return ""
 	}
-	if s := ascii.Replace(text); s != text && isNumber(s) {
+	if s := asciiReplacer.Replace(text); s != text && isNumber(s) {
 		return fmt.Sprintf("%s is a string, because it has typographic characters; hint: write %s for the number", text, s)
 	}
 	if decimalComma().MatchString(text) {
@@ -71,7 +71,7 @@ func typographic(text string, plainText bool) string {
 }
 
 func isNumber(text string) bool {
-	v, err := plain(text)
+	v, err := parsePlainScalar(text)
 	switch v.(type) {
 	case int64, float64:
 		return err == nil
@@ -79,17 +79,17 @@ func isNumber(text string) bool {
 	return false
 }
 
-// maxSlips limits the warnings about slips: a file that has one usually has it everywhere.
-const maxSlips = 5
+// maxTypographyWarnings limits the warnings: a file that has one usually has it everywhere.
+const maxTypographyWarnings = 5
 
-// slips looks for typographic characters in a node and below it. A description may have them.
-func (d *decoder) slips(n *yaml.Node) {
-	if len(d.slipped) == maxSlips {
+// checkTypography looks for typographic characters in a node and below it. A description may have them.
+func (d *decoder) checkTypography(n *yaml.Node) {
+	if len(d.typographyWarnings) == maxTypographyWarnings {
 		return
 	}
 	if n.Kind == yaml.ScalarNode {
-		if s := typographic(n.Value, n.Style == 0); s != "" {
-			d.slipped = append(d.slipped, newFileError(d.file, placeOf(n), "%s", s))
+		if s := typographyWarning(n.Value, n.Style == 0); s != "" {
+			d.typographyWarnings = append(d.typographyWarnings, newFileError(d.file, positionOf(n), "%s", s))
 		}
 		return
 	}
@@ -97,16 +97,16 @@ func (d *decoder) slips(n *yaml.Node) {
 		if n.Kind == yaml.MappingNode && i%2 == 1 && n.Content[i-1].Value == "description" {
 			continue
 		}
-		d.slips(c)
+		d.checkTypography(c)
 	}
 }
 
 var (
 	thousands = lazyregexp.New(`^[-+]?[0-9]{1,3}(?:_[0-9]{3})+$`)
-	// zeroBehind is a number whose last zero has no meaning, unless the text is a version.
-	zeroBehind = lazyregexp.New(`^[1-9][0-9]*\.([1-9][0-9]*0)$`)
-	yesOrNo    = lazyregexp.New(`^(?i:yes|no|on|off)$`)
-	onOrOff    = lazyregexp.New(`^(?i:on|off)$`)
+	// trailingZero is a number whose last zero has no meaning, unless the text is a version.
+	trailingZero = lazyregexp.New(`^[1-9][0-9]*\.([1-9][0-9]*0)$`)
+	yesOrNo      = lazyregexp.New(`^(?i:yes|no|on|off)$`)
+	onOrOff      = lazyregexp.New(`^(?i:on|off)$`)
 )
 
 var (
@@ -118,8 +118,8 @@ var (
 	shellVariable = lazyregexp.New(`\$(?:\{envvar:\w+\}|\{([A-Z][A-Z0-9_]+)\}|([A-Z][A-Z0-9_]+))`)
 )
 
-// notation says how to write a text that is meant as a list or a number, as other languages write them. It is empty if the text looks like text.
-func notation(text string) string {
+// notationHint says how to write a text that is meant as a list or a number, as other languages write them. It is empty if the text looks like text.
+func notationHint(text string) string {
 	switch {
 	case inParentheses().MatchString(text):
 		return "write lists in brackets, as in [[64, 32], [128]]"
@@ -133,29 +133,29 @@ func notation(text string) string {
 	return ""
 }
 
-// unexpanded warns of a variable that stays text, because no shell reads the word.
-func (d *decoder) unexpanded(n *yaml.Node, remedy string) {
-	if m := shellVariable().FindStringSubmatch(n.Value); m != nil && (m[1]+m[2] != "" || remedy == inCommand) {
+// warnOfShellVariable warns of a variable that stays text, because no shell reads the word.
+func (d *decoder) warnOfShellVariable(n *yaml.Node, remedy string) {
+	if m := shellVariable().FindStringSubmatch(n.Value); m != nil && (m[1]+m[2] != "" || remedy == envInCommandHint) {
 		d.warnf(n, "%s is passed literally, because no shell expands it; hint: "+remedy, m[0], cmp.Or(m[1], m[2], strings.TrimSuffix(strings.TrimPrefix(m[0], "${envvar:"), "}")))
 	}
 }
 
 // The remedies for a variable that stays text.
 const (
-	asMacro   = "write ${envvar:%[2]s}"
-	inCommand = "parameter values do not expand ${envvar:%[2]s}, so use it in command, as in command: [python, train.py, \"--data=${envvar:%[2]s}/data\", \"${args}\"]"
+	envMacroHint     = "write ${envvar:%[2]s}"
+	envInCommandHint = "parameter values do not expand ${envvar:%[2]s}, so use it in command, as in command: [python, train.py, \"--data=${envvar:%[2]s}/data\", \"${args}\"]"
 )
 
-// retyped warns of a parameter's value that YAML reads as something else than it looks like.
-func (d *decoder) retyped(n *yaml.Node, v any) {
+// warnOfSurprisingType warns of a parameter's value that YAML reads as something else than it looks like.
+func (d *decoder) warnOfSurprisingType(n *yaml.Node, v any) {
 	if text, ok := v.(string); ok {
-		if how := notation(text); how != "" && n.Style == 0 {
+		if how := notationHint(text); how != "" && n.Style == 0 {
 			d.warnf(n, "%s is a string; hint: %s", text, how)
 		}
-		d.unexpanded(n, inCommand)
-		d.checkResume(n, text)
+		d.warnOfShellVariable(n, envInCommandHint)
+		d.checkResumePattern(n, text)
 	}
-	if text, ok := v.(string); ok && n.Style == 0 && (plainInt().MatchString(n.Value) || plainNoNumber().MatchString(n.Value)) {
+	if text, ok := v.(string); ok && n.Style == 0 && (plainInt().MatchString(n.Value) || plainNonFinite().MatchString(n.Value)) {
 		d.warnf(n, "%s is passed as the string %s, because numbers must be finite and fit in 64 bits", n.Value, text)
 	}
 	i, ok := v.(int64)
@@ -170,37 +170,37 @@ func (d *decoder) retyped(n *yaml.Node, v any) {
 	}
 }
 
-// ambiguous warns of values that are probably meant as text, judging by their neighbours: 3.10 after 3.9, or no for
+// warnOfUnquotedStrings warns of values that are probably meant as text, judging by their neighbours: 3.10 after 3.9, or no for
 // Norway. Programs that take on and off mostly want the words.
-func (d *decoder) ambiguous(list []*yaml.Node, values []any) {
-	texts, decimals := false, map[int]bool{}
+func (d *decoder) warnOfUnquotedStrings(list []*yaml.Node, values []any) {
+	hasStrings, decimals := false, map[int]bool{}
 	for i, v := range values {
 		_, text := v.(string)
-		texts = texts || text
+		hasStrings = hasStrings || text
 		if _, real := v.(float64); real && !strings.HasSuffix(list[i].Value, "0") {
 			_, fraction, _ := strings.Cut(list[i].Value, ".")
 			decimals[len(fraction)] = true
 		}
 	}
 	for i, v := range values {
-		n := resolve(list[i])
+		n := resolveAlias(list[i])
 		if n.Style != 0 {
 			continue
 		}
 		b, isBool := v.(bool)
-		isWordAmongStrings := isBool && texts && yesOrNo().MatchString(n.Value)
+		isWordAmongStrings := isBool && hasStrings && yesOrNo().MatchString(n.Value)
 		if isWordAmongStrings || (isBool && onOrOff().MatchString(n.Value)) {
 			d.warnf(n, "%s is read as %t, as in W&B; hint: quote it if it is meant as a string", n.Value, b)
 		}
-		if m := zeroBehind().FindStringSubmatch(n.Value); m != nil && !decimals[len(m[1])] {
+		if m := trailingZero().FindStringSubmatch(n.Value); m != nil && !decimals[len(m[1])] {
 			d.warnf(n, "%s is read as the number %s; hint: quote it if it is a version", n.Value, command.Python(v))
 			return
 		}
 	}
 }
 
-// clock says how to write a length of time that is given as on a clock; empty if the text is not such a time.
-func clock(text string) string {
+// clockNotationHint says how to write a length of time that is given as on a clock; empty if the text is not such a time.
+func clockNotationHint(text string) string {
 	parts := strings.Split(text, ":")
 	if len(parts) < 2 || len(parts) > 3 {
 		return ""

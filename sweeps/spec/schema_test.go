@@ -123,7 +123,7 @@ func validate(t *testing.T, source []byte) string {
 		t.Fatal(err)
 	}
 	d := &decoder{}
-	value, ok := d.value(d.document(source))
+	value, ok := d.decodeValue(d.parseDocument(source))
 	if !ok {
 		t.Fatalf("%v in\n%s", d.errs, source)
 	}
@@ -173,7 +173,7 @@ func TestSchemaMarksMistakes(t *testing.T) {
 
 // The schema lists the keys of the early stopping rules, and describes every macro, method and distribution.
 func TestSchemaHasEveryName(t *testing.T) {
-	file := keysOfFile()
+	file := fileKeyDocs()
 	var methods []string
 	for _, m := range Methods() {
 		methods = append(methods, string(m))
@@ -187,10 +187,10 @@ func TestSchemaHasEveryName(t *testing.T) {
 		about, format string
 		names         []string
 	}{
-		{file["command"].about, "`${%s}`", command.Macros()},
-		{file["method"].about, "`%s`", methods},
-		{file["early_terminate"].about, "`%s`", stopTypes},
-		{keysOfParameter()["distribution"].about, "`%s`", distributions},
+		{file["command"].description, "`${%s}`", command.Macros()},
+		{file["method"].description, "`%s`", methods},
+		{file["early_terminate"].description, "`%s`", stopTypes},
+		{parameterKeyDocs()["distribution"].description, "`%s`", distributions},
 	} {
 		for _, name := range c.names {
 			if name = fmt.Sprintf(c.format, name); !strings.Contains(c.about, name) {
@@ -204,10 +204,10 @@ func TestSchemaHasEveryName(t *testing.T) {
 func TestSchemaHasEveryKey(t *testing.T) {
 	for _, c := range []struct {
 		decoder []string
-		schema  map[string]described
+		schema  map[string]keyDoc
 	}{
-		{keyNames, keysOfFile()},
-		{slices.Concat(parameterKeys, shapeKeys), keysOfParameter()},
+		{keyNames, fileKeyDocs()},
+		{slices.Concat(parameterKeys, shapeKeys), parameterKeyDocs()},
 	} {
 		if have, want := slices.Sorted(maps.Keys(c.schema)), slices.Sorted(slices.Values(c.decoder)); !reflect.DeepEqual(have, want) {
 			t.Errorf("schema.go describes %v\nand the decoder has %v", have, want)

@@ -9,75 +9,75 @@ import (
 	"swath/internal/lazyregexp"
 )
 
-// leftOut stands for a value of env that is a key. No new sweep runs with it.
-const leftOut = "(left out)"
+// redactedValue stands for a value of env that is a secret. No new sweep runs with it.
+const redactedValue = "(left out)"
 
 var (
-	keyName = lazyregexp.New(`(?i)passw|passphrase|secret|credential|api_?key|(token|pwd|pass|key|auth|cookie|dsn|(^|_)pat)\d*($|[_.-])`)
-	// keyValue matches keys of well-known services, addresses with a password, and long random text.
-	keyValue = lazyregexp.New(`^(hf_|sk-|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|AKIA|AIza|eyJ)[\w.-]{8,}$|://[^/\s:]*:[^/\s]+@|PRIVATE KEY|^[A-Za-z\d]{32,}$`)
+	secretNamePattern = lazyregexp.New(`(?i)passw|passphrase|secret|credential|api_?key|(token|pwd|pass|key|auth|cookie|dsn|(^|_)pat)\d*($|[_.-])`)
+	// secretValuePattern matches API keys of well-known services, addresses with a password, and long random text.
+	secretValuePattern = lazyregexp.New(`^(hf_|sk-|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|AKIA|AIza|eyJ)[\w.-]{8,}$|://[^/\s:]*:[^/\s]+@|PRIVATE KEY|^[A-Za-z\d]{32,}$`)
 )
 
-// looksLikeKey reports whether a variable of env gives access to something, so that its value is not for others. It decides
+// looksLikeSecret reports whether a variable of env gives access to something, so that its value is not for others. It decides
 // for reports, pages, their JSON, and descriptions of edits.
-func looksLikeKey(name, value string) bool {
+func looksLikeSecret(name, value string) bool {
 	isMacro := strings.HasPrefix(value, "${") && strings.HasSuffix(value, "}")
 	plain := len(value) < 4 || strings.EqualFold(value, "true") || strings.EqualFold(value, "false") || isMacro
-	return !plain && value != leftOut && (keyName().MatchString(name) || keyValue().MatchString(value))
+	return !plain && value != redactedValue && (secretNamePattern().MatchString(name) || secretValuePattern().MatchString(value))
 }
 
-// WithoutKeys returns a sweep file for others to read: without the values of env that look like keys. names has their names.
+// WithoutKeys returns a sweep file for others to read: without the values of env that look like secrets. names has their names.
 func WithoutKeys(source []byte) (shown []byte, names []string) {
 	var values []string
-	shown = withEnv(source, func(name string, n *yaml.Node) *yaml.Node {
-		if !looksLikeKey(name, n.Value) {
+	shown = replaceEnvValues(source, func(name string, n *yaml.Node) *yaml.Node {
+		if !looksLikeSecret(name, n.Value) {
 			return nil
 		}
 		names, values = append(names, name), append(values, n.Value)
-		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: leftOut, Style: yaml.DoubleQuotedStyle}
+		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: redactedValue, Style: yaml.DoubleQuotedStyle}
 	})
 	for _, v := range values {
 		if len(v) >= 8 { // a comment or the command may have it, too
-			shown = []byte(strings.ReplaceAll(string(shown), v, leftOut))
+			shown = []byte(strings.ReplaceAll(string(shown), v, redactedValue))
 		}
 	}
 	slices.Sort(names)
 	return shown, slices.Compact(names)
 }
 
-// WithKeys puts the values back that WithoutKeys has left out of a file. before is the whole file.
+// WithKeys puts the values back that WithoutKeys has removed from a file. before is the whole file.
 func WithKeys(source, before []byte) []byte {
 	known := map[string]*yaml.Node{}
-	for _, v := range variables(topLevel(before)["env"]) {
+	for _, v := range envEntries(topLevelValues(before)["env"]) {
 		known[v.key] = v.value
 	}
-	return withEnv(source, func(name string, n *yaml.Node) *yaml.Node {
-		if n.Value != leftOut {
+	return replaceEnvValues(source, func(name string, n *yaml.Node) *yaml.Node {
+		if n.Value != redactedValue {
 			return nil
 		}
 		return known[name]
 	})
 }
 
-// withEnv replaces the values of env for which other returns another value. The rest of the file stays as it is, unless the
+// replaceEnvValues replaces the values of env for which other returns another value. The rest of the file stays as it is, unless the
 // place of a value cannot be found. Then the file is written anew.
-func withEnv(source []byte, other func(name string, n *yaml.Node) *yaml.Node) []byte {
+func replaceEnvValues(source []byte, replacement func(name string, n *yaml.Node) *yaml.Node) []byte {
 	d := &decoder{}
-	root := d.document(source)
+	root := d.parseDocument(source)
 	var list []entry
 	for i := 0; root != nil && i+1 < len(root.Content); i += 2 {
-		if resolve(root.Content[i]).Value == "env" {
-			list = append(list, variables(root.Content[i+1])...)
+		if resolveAlias(root.Content[i]).Value == "env" {
+			list = append(list, envEntries(root.Content[i+1])...)
 		}
 	}
-	changed, lost := false, false
+	changed, needsRewrite := false, false
 	for _, v := range slices.Backward(list) { // the columns of earlier values stay right
-		to := other(v.key, v.value)
+		to := replacement(v.key, v.value)
 		if to == nil {
 			continue
 		}
 		changed = true
-		lost = !d.replace(v.value, inLine(to)) || lost
+		needsRewrite = !d.replaceScalarInSource(v.value, formatInline(to)) || needsRewrite
 		v.value.Value = to.Value
 		v.value.Tag = to.Tag
 		v.value.Style = to.Style
@@ -85,24 +85,24 @@ func withEnv(source []byte, other func(name string, n *yaml.Node) *yaml.Node) []
 	if !changed {
 		return source
 	}
-	if !lost {
+	if !needsRewrite {
 		return []byte(strings.Join(d.lines, "\n"))
 	}
 	var text strings.Builder
 	out := yaml.NewEncoder(&text)
 	out.SetIndent(2)
 	if err := out.Encode(root); err != nil {
-		return nil // rather nothing than a key
+		return nil // an empty file is better than a leaked secret
 	}
 	return []byte(text.String())
 }
 
-// replace writes another text where a line of the file has the scalar n, and reports whether it has.
-func (d *decoder) replace(n *yaml.Node, text string) bool {
+// replaceScalarInSource writes another text where a line of the file has the scalar n, and reports whether it has.
+func (d *decoder) replaceScalarInSource(n *yaml.Node, text string) bool {
 	line := []rune(d.lines[n.Line-1])
 	before, rest := string(line[:n.Column-1]), string(line[n.Column-1:])
 	for _, quote := range []string{"", `"`, "'"} {
-		if after, is := strings.CutPrefix(rest, quote+n.Value+quote); is {
+		if after, ok := strings.CutPrefix(rest, quote+n.Value+quote); ok {
 			d.lines[n.Line-1] = before + text + after
 			return true
 		}
@@ -110,21 +110,21 @@ func (d *decoder) replace(n *yaml.Node, text string) bool {
 	return false
 }
 
-// variables returns all variables of env, also those that do not count, because the file names them again.
-func variables(env *yaml.Node) (list []entry) {
+// envEntries returns all variables of env, also those that do not count, because the file names them again.
+func envEntries(env *yaml.Node) (list []entry) {
 	if env == nil {
 		return nil
 	}
-	env = resolve(env)
+	env = resolveAlias(env)
 	for i := 0; i < len(env.Content); i++ {
-		item := resolve(env.Content[i])
+		item := resolveAlias(env.Content[i])
 		if env.Kind == yaml.MappingNode && i%2 == 0 {
 			continue
 		}
 		if item.Kind != yaml.ScalarNode { // a merge
-			list = append(list, variables(item)...)
+			list = append(list, envEntries(item)...)
 		} else if env.Kind == yaml.MappingNode {
-			list = append(list, entry{resolve(env.Content[i-1]).Value, env.Content[i-1], item})
+			list = append(list, entry{resolveAlias(env.Content[i-1]).Value, env.Content[i-1], item})
 		}
 	}
 	return list

@@ -9,35 +9,35 @@ import (
 // A search gives each configuration a block of Plan.repeat consecutive indices, one for each seed and fold. Trials that a user or
 // settling adds take the next free indices, whatever their configurations, so Propose renumbers the trials first.
 
-// isAdded reports whether a user or settling added a trial.
-func isAdded(t *sweeps.Trial) bool { return t.Origin.Kind != "" }
+// isAddedTrial reports whether a user or settling added a trial.
+func isAddedTrial(t *sweeps.Trial) bool { return t.Origin.Kind != "" }
 
 func isUnfinished(t *sweeps.Trial) bool { return !t.State.Terminal() }
 
-// blocks groups trials by their blocks, in the order of each block's first trial.
-func (p *Plan) blocks(trials []*sweeps.Trial) [][]*sweeps.Trial {
+// groupByBlock groups trials by their blocks, in the order of each block's first trial.
+func (p *Plan) groupByBlock(trials []*sweeps.Trial) [][]*sweeps.Trial {
 	return groupTrials(trials, func(t *sweeps.Trial) int64 { return t.Index / p.repeat })
 }
 
-// configurations groups trials that differ only in seeds and folds. Results of different budgets are not comparable, so they stay apart.
-func (p *Plan) configurations(trials []*sweeps.Trial) [][]*sweeps.Trial {
+// groupByConfiguration groups trials that differ only in seeds and folds. Results of different budgets are not comparable, so they stay apart.
+func (p *Plan) groupByConfiguration(trials []*sweeps.Trial) [][]*sweeps.Trial {
 	rule := p.spec.Configurations()
 	return groupTrials(trials, func(t *sweeps.Trial) (key [2]string) {
 		key[0] = rule.Key(t.Params)
 		if b := p.spec.Budget; b != nil {
-			key[1], _ = b.value(t)
+			key[1], _ = b.formatValueOf(t)
 		}
 		return key
 	})
 }
 
-// earlierConfigurations groups the trials of a prior. The searches of earlier releases learn from each of them on its own.
-func (p *Plan) earlierConfigurations(trials []*sweeps.Trial) [][]*sweeps.Trial {
+// groupPriorTrials groups the trials of a prior. The searches of earlier releases learn from each of them on its own.
+func (p *Plan) groupPriorTrials(trials []*sweeps.Trial) [][]*sweeps.Trial {
 	// Compatibility: needed for releases up to ea8ae682.
 	if p.spec.legacySearch {
 		return slices.Collect(slices.Chunk(trials, 1))
 	}
-	return p.configurations(trials)
+	return p.groupByConfiguration(trials)
 }
 
 func groupTrials[K comparable](trials []*sweeps.Trial, key func(*sweeps.Trial) K) (groups [][]*sweeps.Trial) {
@@ -56,7 +56,7 @@ func groupTrials[K comparable](trials []*sweeps.Trial, key func(*sweeps.Trial) K
 
 // alignBlocks returns copies of the trials, numbered so that each block has one configuration, and the new number of the index next.
 func (p *Plan) alignBlocks(trials []*sweeps.Trial, next int64) ([]*sweeps.Trial, int64) {
-	if !slices.ContainsFunc(trials, isAdded) {
+	if !slices.ContainsFunc(trials, isAddedTrial) {
 		return trials, next
 	}
 	// Closing the gaps gives all seeds and folds to the configurations before and after them.
@@ -67,26 +67,26 @@ func (p *Plan) alignBlocks(trials []*sweeps.Trial, next int64) ([]*sweeps.Trial,
 		c := *t
 		c.Index -= gap
 		copies[i] = &c
-		if closesGaps && isAdded(t) {
+		if closesGaps && isAddedTrial(t) {
 			gap++
 		}
 	}
 	waiting := map[*sweeps.Trial]bool{}
-	for n, configuration := range p.configurations(copies) {
+	for n, configuration := range p.groupByConfiguration(copies) {
 		first := configuration[0]
-		if isAdded(first) {
+		if isAddedTrial(first) {
 			first.Index = (noBlock - 1 - int64(n)) * p.repeat // a block that the search never fills
 		}
-		seeds := slices.DeleteFunc(configuration[1:], func(t *sweeps.Trial) bool { return !isAdded(t) })
+		seeds := slices.DeleteFunc(configuration[1:], func(t *sweeps.Trial) bool { return !isAddedTrial(t) })
 		// Until the added seeds have ended, the configuration keeps the result that it had.
-		unfinished := !isAdded(first) && slices.ContainsFunc(seeds, isUnfinished)
+		unfinished := !isAddedTrial(first) && slices.ContainsFunc(seeds, isUnfinished)
 		for _, t := range seeds {
 			t.Index = first.Index
 			waiting[t] = unfinished
 		}
 	}
 	copies = slices.DeleteFunc(copies, func(t *sweeps.Trial) bool { return waiting[t] })
-	return slices.Concat(p.blocks(copies)...), next - gap
+	return slices.Concat(p.groupByBlock(copies)...), next - gap
 }
 
 // noBlock is the number of a block without trials.

@@ -17,7 +17,7 @@ func (s *Spec) SeedParameters() (names []string) {
 	constant := ""
 	for _, p := range s.Space.params {
 		switch {
-		case p.isComputed(), p.couples != nil, !isSeedName(p.name()), s.Space.roleOf(p).Role != Average:
+		case p.isComputed(), p.zipMembers != nil, !isSeedName(p.name()), s.Space.roleOf(p).Role != Average:
 		case p.dist != Constant:
 			names = append(names, p.name())
 		case constant == "" || p.name() == seedParameter:
@@ -29,7 +29,7 @@ func (s *Spec) SeedParameters() (names []string) {
 		return names
 	case constant != "":
 		return []string{constant}
-	case s.Space.lacks(seedParameter):
+	case s.Space.lacksParameter(seedParameter):
 		return []string{seedParameter}
 	}
 	return nil
@@ -75,11 +75,11 @@ func (p *Plan) Repeat(index int64, r Repetition) (sweeps.Planned, error) {
 	for _, name := range names {
 		values[name] = r.Seed
 	}
-	params, err := p.spec.vary(p.spec.withoutOutputPaths(r.Params), values)
+	params, err := p.spec.overrideParams(p.spec.withoutOutputPaths(r.Params), values)
 	if err != nil {
 		return sweeps.Planned{}, fmt.Errorf("repeat trial %d of sweep %s: %w", r.Of, p.spec.Name, err)
 	}
-	t := sweeps.Planned{Index: index, ID: p.id(params, index), Params: params, Origin: sweeps.TrialOrigin{Kind: sweeps.OriginSettled, Parent: r.Of}}
+	t := sweeps.Planned{Index: index, ID: p.trialID(params, index), Params: params, Origin: sweeps.TrialOrigin{Kind: sweeps.OriginSettled, Parent: r.Of}}
 	switch r.Phase {
 	case Planned:
 		t.Origin.Kind = sweeps.OriginRepeated

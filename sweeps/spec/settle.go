@@ -86,9 +86,9 @@ func (s *Spec) ReplacedSeed(t *sweeps.Trial) bool {
 	return s.DefineByRun && t.Origin.Kind == sweeps.OriginSettled && s.Phases()(t.Origin.Kind, t.Params) == Planned
 }
 
-// withoutSettling removes the trials that settling added. A search must not learn from them, because it takes neighboring
+// withoutSettleTrials removes the trials that settling added. A search must not learn from them, because it takes neighboring
 // indices for repetitions of one configuration.
-func (s *Spec) withoutSettling(trials []*sweeps.Trial) []*sweeps.Trial {
+func (s *Spec) withoutSettleTrials(trials []*sweeps.Trial) []*sweeps.Trial {
 	if s.Settle == nil {
 		return trials
 	}
@@ -110,33 +110,33 @@ func WithSettle(source []byte, s Settle) []byte {
 	return withKey(source, "settle", "{"+strings.Join(parts, ", ")+"}")
 }
 
-// settle decodes the settle key. The rest of the file must have been decoded.
-func (d *decoder) settle(s *Spec, n *yaml.Node) *Settle {
+// decodeSettle decodes the settle key. The rest of the file must have been decoded.
+func (d *decoder) decodeSettle(s *Spec, n *yaml.Node) *Settle {
 	out := &Settle{MaxSeeds: DefaultMaxSeeds}
 	if n.Kind == yaml.ScalarNode {
-		v, _ := scalar(n)
+		v, _ := parseScalar(n)
 		on, is := v.(bool)
 		if !is {
-			d.errorf(n, "settle must be true, false or a mapping such as {within: 0.005}, not %s", describe(n))
+			d.errorf(n, "settle must be true, false or a mapping such as {within: 0.005}, not %s", describeNode(n))
 		}
 		if !on {
 			return nil
 		}
 	} else {
-		entries, _ := d.entries(n, "settle")
+		entries, _ := d.decodeMapping(n, "settle")
 		for _, e := range entries {
 			switch e.key {
 			case "within":
-				x, ok := d.number(e.value, "settle.within")
+				x, ok := d.decodeNumber(e.value, "settle.within")
 				out.Within = x.f
 				if ok && (!(x.f > 0) || math.IsInf(x.f, 0)) {
 					d.errorf(e.value, "settle.within must be greater than 0, not %s", x.text)
 				}
 			case "max_seeds":
-				most, _ := d.whole(e.value, "settle.max_seeds", MinSeeds, SeedLimit)
-				out.MaxSeeds = int(most)
+				limit, _ := d.decodeInt(e.value, "settle.max_seeds", MinSeeds, SeedLimit)
+				out.MaxSeeds = int(limit)
 			default:
-				d.unknownKey(e, "settle", settleKeys)
+				d.reportUnknownKey(e, "settle", settleKeys)
 			}
 		}
 	}
@@ -174,5 +174,5 @@ func (p *Plan) checkSettle() error {
 	if s.Settle == nil || s.Trainer == Imported || s.Method != Grid || s.RunCap == 0 || s.RunCap >= p.end {
 		return nil
 	}
-	return s.errorAt(s.places.keys["settle"], "settle needs the whole grid, so it cannot be combined with run_cap: %d", s.RunCap)
+	return s.errorAt(s.positions.keys["settle"], "settle needs the whole grid, so it cannot be combined with run_cap: %d", s.RunCap)
 }

@@ -12,20 +12,20 @@ import (
 func (s *Spec) Like(trial sweeps.Params) bool {
 	names := 0
 	for _, p := range s.Space.params {
-		if p.couples != nil {
+		if p.zipMembers != nil {
 			continue
 		}
 		v, has := trial.Get(p.name())
 		if has {
 			names++
 		}
-		isOutOfRange := has && !p.isComputed() && !p.near(v)
-		isMissing := !has && p.when == nil && p.absent == nil
+		isOutOfRange := has && !p.isComputed() && !p.coversValue(v)
+		isMissing := !has && p.when == nil && p.absentRows == nil
 		if isOutOfRange || isMissing {
 			return false
 		}
 	}
-	if trial[seedParameter] != nil && s.Space.lacks(seedParameter) {
+	if trial[seedParameter] != nil && s.Space.lacksParameter(seedParameter) {
 		names++
 	}
 	return names == countLeaves(trial)
@@ -33,7 +33,7 @@ func (s *Spec) Like(trial sweeps.Params) bool {
 
 func countLeaves(params map[string]any) (n int) {
 	for _, v := range params {
-		if group, is := v.(map[string]any); is {
+		if group, ok := v.(map[string]any); ok {
 			n += countLeaves(group)
 		} else {
 			n++
@@ -42,12 +42,12 @@ func countLeaves(params map[string]any) (n int) {
 	return n
 }
 
-// near reports whether a value is one of the parameter's, or a number between them.
-func (p *param) near(v any) bool {
+// coversValue reports whether a value is one of the parameter's, or a number between them.
+func (p *param) coversValue(v any) bool {
 	if p.rungs > 0 { // trials of all lengths belong to the sweep
 		return true
 	}
-	values := slices.Concat(p.values, p.distinct, p.included)
+	values := slices.Concat(p.values, p.distinct, p.includeValues)
 	if slices.ContainsFunc(values, func(own any) bool { return equalValues(own, v) }) {
 		return true
 	}
@@ -57,7 +57,7 @@ func (p *param) near(v any) bool {
 	}
 	lo, hi := p.lo, p.hi
 	if p.dist == IntUniform {
-		lo, hi = float64(p.ilo), float64(p.ihi)
+		lo, hi = float64(p.intLo), float64(p.intHi)
 	}
 	if len(values) > 0 {
 		lo, hi = math.Inf(1), math.Inf(-1)

@@ -31,54 +31,54 @@ const (
 type Space struct {
 	// params are in W&B's order: sorted by name, code point by code point, with a nested group at the place of its
 	// own name. It is the order of a grid's digits, the last one fastest.
-	params      []*param
-	derived     []*param // those with an expression, each after those that it refers to
-	constraints []*expression
-	conditional []int            // the parameters that have a when, as indices into params
-	named       map[ast.Node]int // the parameters that are named by nodes of expressions, as indices into params
-	exact       bool             // rounding errors count in constraints and conditions; see rounding.go
+	params          []*param
+	derivedParams   []*param // those with an expression, each after those that it refers to
+	constraints     []*expression
+	conditional     []int            // the parameters that have a when, as indices into params
+	paramOfNode     map[ast.Node]int // the parameters that are named by nodes of expressions, as indices into params
+	comparesExactly bool             // rounding errors count in constraints and conditions; see rounding.go
 }
 
 // param is one parameter, at any depth of nesting.
 type param struct {
 	path []string // the names of its groups, then its own
-	at   place
+	at   position
 	dist Distribution
 	role Role // as stated in the file; empty if it is not. See Spec.RoleOf.
 
 	values []any // one for a constant; for a categorical parameter as in the file, with duplicates
 	// distinct are a categorical parameter's values without duplicates: one for each group of equal values, at the
 	// position of the first. A coupled parameter has a value for each row.
-	distinct []any
-	row      *param   // for a coupled parameter: the hidden parameter that has the number of the row
-	absent   []int    // for a coupled parameter: the rows in which it does not exist, in ascending order
-	couples  []*param // for a hidden parameter: the parameters that follow it, see zip.go
+	distinct   []any
+	zipRow     *param   // for a coupled parameter: the hidden parameter that has the number of the row
+	absentRows []int    // for a coupled parameter: the rows in which it does not exist, in ascending order
+	zipMembers []*param // for a hidden parameter: the parameters that follow it, see zip.go
 
 	omitted bool // a constant of the baseline's plan that trials do not get
 
-	included []any // values that include adds
+	includeValues []any // values that include adds
 
 	lo, hi       float64 // bounds of uniform and log_uniform_values
-	ilo, ihi     int64   // bounds of int_uniform
+	intLo, intHi int64   // bounds of int_uniform
 	expr         *expression
 	when         *expression // the condition under which it exists; nil for always
-	kind         kind
+	kind         valueKind
 	rungs        int    // for the budget's parameter: how many values it has; other code sees a constant
 	boundsInFile string // for display; empty for values that are listed
 
-	mu, sigma, a, b float64   // parameters of the distributions that have them
-	q               number    // for a distribution with rounding: values are multiples of it
-	cumulated       []float64 // for Weighted: the cumulative probabilities
+	mu, sigma, a, b         float64   // parameters of the distributions that have them
+	q                       number    // for a distribution with rounding: values are multiples of it
+	cumulativeProbabilities []float64 // for Weighted: the cumulative probabilities
 }
 
-// countable reports whether the parameter can be in a grid.
-func (p *param) countable() bool {
-	_, _, law := lawOf(p.dist)
+// isAllowedInGrid reports whether the parameter can be in a grid.
+func (p *param) isAllowedInGrid() bool {
+	_, _, law := lookupContinuous(p.dist)
 	return p.dist == QUniform || (!law && p.dist != Weighted)
 }
 
 // isComputed reports whether the file gives the parameter an expr. Zipped parameters are also Derived, but have listed values.
-func (p *param) isComputed() bool { return p.dist == Derived && p.row == nil }
+func (p *param) isComputed() bool { return p.dist == Derived && p.zipRow == nil }
 
 // isChosenByMethod reports whether the search method chooses the parameter's value.
 func (p *param) isChosenByMethod() bool { return p.dist != Constant && p.dist != Derived }
@@ -97,7 +97,7 @@ func (p *param) gridSize() int64 {
 		return int64(len(p.distinct))
 	case IntUniform:
 		// As unsigned numbers the difference cannot overflow.
-		if n := uint64(p.ihi) - uint64(p.ilo); n < math.MaxInt64 {
+		if n := uint64(p.intHi) - uint64(p.intLo); n < math.MaxInt64 {
 			return int64(n) + 1
 		}
 	case QUniform:
@@ -115,7 +115,7 @@ func (p *param) gridValue(i int64) any {
 	case Categorical:
 		return p.distinct[i]
 	case IntUniform:
-		return p.ilo + i
+		return p.intLo + i
 	case QUniform:
 		step := (p.lo + p.q.f) - p.lo // not always q: numpy.arange takes the difference of the first two values
 		v := p.lo + float64(i)*step
@@ -137,27 +137,27 @@ func (p *param) quantile(x float64) any {
 		i := int(math.Ceil(x*float64(n))) - 1
 		return p.values[min(max(i, 0), n-1)]
 	case IntUniform:
-		v := math.Ceil(x*(float64(p.ihi)-float64(p.ilo)+1)+float64(p.ilo)) - 1
+		v := math.Ceil(x*(float64(p.intHi)-float64(p.intLo)+1)+float64(p.intLo)) - 1
 		// Large bounds are not exact as float64, so v may have been rounded past them.
 		switch {
-		case v <= float64(p.ilo):
-			return p.ilo
-		case v >= float64(p.ihi):
-			return p.ihi
+		case v <= float64(p.intLo):
+			return p.intLo
+		case v >= float64(p.intHi):
+			return p.intHi
 		default:
 			return int64(v)
 		}
 	case Weighted:
-		return p.weighted(x)
+		return p.weightedQuantile(x)
 	case Constant, Derived:
 		return p.values[0]
 	default:
-		return p.drawn(x)
+		return p.continuousQuantile(x)
 	}
 }
 
-// real clamps a drawn number to the bounds, which rounding may have passed, and makes it canonical.
-func (p *param) real(v float64) any {
+// clampToBounds clamps a drawn number to the bounds, which rounding may have passed, and makes it canonical.
+func (p *param) clampToBounds(v float64) any {
 	v = min(max(v, p.lo), p.hi)
 	c, err := sweeps.Canonical(v)
 	if err != nil { // impossible: the bounds are finite
@@ -181,7 +181,7 @@ type ParameterInfo struct {
 // Inputs returns the values that may name files which trials read. If all trials get the name of one JSON file, they more likely write it.
 func (s *Space) Inputs() (list []any) {
 	for _, p := range s.params {
-		values := slices.Concat(p.values, p.distinct, p.included)
+		values := slices.Concat(p.values, p.distinct, p.includeValues)
 		if len(values) == 1 && path.Ext(fmt.Sprint(values[0])) == ".json" {
 			continue
 		}
@@ -195,22 +195,22 @@ func (s *Space) Inputs() (list []any) {
 func (s *Space) Parameters() []ParameterInfo {
 	out := make([]ParameterInfo, 0, len(s.params))
 	for _, p := range s.params {
-		if p.couples != nil {
+		if p.zipMembers != nil {
 			continue
 		}
 		info := ParameterInfo{Name: p.name(), Distribution: p.dist, Size: p.gridSize()}
 		if p.when != nil {
 			info.When = p.when.source
 		}
-		if p.row != nil {
-			info.Distribution, info.Size = Categorical, p.row.gridSize()
+		if p.zipRow != nil {
+			info.Distribution, info.Size = Categorical, p.zipRow.gridSize()
 		}
 		if p.rungs > 0 {
 			info.Distribution, info.Size = Promoted, int64(p.rungs)
 		}
 		switch {
-		case p.row != nil && p.boundsInFile == "":
-			info.Text = textOf(slices.DeleteFunc(slices.Clone(p.distinct), func(v any) bool { return v == nil && p.absent != nil }))
+		case p.zipRow != nil && p.boundsInFile == "":
+			info.Text = joinValues(slices.DeleteFunc(slices.Clone(p.distinct), func(v any) bool { return v == nil && p.absentRows != nil }))
 		case p.boundsInFile != "":
 			info.Text = p.boundsInFile
 		case p.dist == Derived:
@@ -220,11 +220,11 @@ func (s *Space) Parameters() []ParameterInfo {
 			if p.dist != Constant {
 				values = p.distinct
 			}
-			info.Text = textOf(values)
+			info.Text = joinValues(values)
 		}
-		if len(p.included) > 0 {
-			info.Text += ", " + textOf(p.included)
-			info.Size += int64(len(p.included))
+		if len(p.includeValues) > 0 {
+			info.Text += ", " + joinValues(p.includeValues)
+			info.Size += int64(len(p.includeValues))
 			if p.dist == Constant {
 				info.Distribution = Categorical
 			}
@@ -244,8 +244,8 @@ func (s *Space) Bounds(name string) (low, high float64, bounded bool) {
 	return 0, 0, false
 }
 
-// textOf lists values.
-func textOf(values []any) string {
+// joinValues lists values.
+func joinValues(values []any) string {
 	texts := make([]string, len(values))
 	for i, v := range values {
 		texts[i] = sweeps.FormatValue(v)
@@ -257,7 +257,7 @@ func textOf(values []any) string {
 func (s *Space) Constraints() []string {
 	out := []string{}
 	for _, c := range s.constraints {
-		if c.once == nil {
+		if c.conditionalParam == nil {
 			out = append(out, c.source)
 		}
 	}
@@ -268,18 +268,18 @@ func (s *Space) Constraints() []string {
 func (s *Space) names() []string {
 	var out []string
 	for _, p := range s.params {
-		if p.couples == nil {
+		if p.zipMembers == nil {
 			out = append(out, p.name())
 		}
 	}
 	return out
 }
 
-// assemble returns the Params with the parameters that are known.
-func (s *Space) assemble(values []any, known []bool) sweeps.Params {
+// buildParams returns the Params with the parameters that are known.
+func (s *Space) buildParams(values []any, known []bool) sweeps.Params {
 	out := sweeps.Params{}
 	for i, p := range s.params {
-		if !known[i] || p.couples != nil || p.omitted {
+		if !known[i] || p.zipMembers != nil || p.omitted {
 			continue
 		}
 		setNested(map[string]any(out), p.path, values[i])

@@ -13,17 +13,17 @@ import (
 // maxSteps limits the values of a range with a step, because they are kept as a list.
 const maxSteps = 10_000
 
-// stepped decodes a range with a step as the list of its values. It computes with exact decimal fractions, so that
+// decodeSteppedRange decodes a range with a step as the list of its values. It computes with exact decimal fractions, so that
 // three steps of 0.1 are 0.3.
-func (d *decoder) stepped(p *param, dist Distribution, minimum, maximum *yaml.Node, step entry) {
+func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maximum *yaml.Node, step entry) {
 	name := p.name()
 	if dist != "" && dist != Uniform && dist != IntUniform {
 		d.errorf(step.at, "step of parameter %q cannot be combined with distribution %s; hint: remove one of them", name, dist)
 		return
 	}
-	lo, ok := d.number(minimum, "min of parameter "+strconv.Quote(name))
-	hi, ok2 := d.number(maximum, "max of parameter "+strconv.Quote(name))
-	by, ok3 := d.number(step.value, "step of parameter "+strconv.Quote(name))
+	lo, ok := d.decodeNumber(minimum, "min of parameter "+strconv.Quote(name))
+	hi, ok2 := d.decodeNumber(maximum, "max of parameter "+strconv.Quote(name))
+	by, ok3 := d.decodeNumber(step.value, "step of parameter "+strconv.Quote(name))
 	if !ok || !ok2 || !ok3 {
 		return
 	}
@@ -35,15 +35,15 @@ func (d *decoder) stepped(p *param, dist Distribution, minimum, maximum *yaml.No
 		d.errorf(minimum, "%s: min %s is not less than max %s", name, lo.text, hi.text)
 		return
 	}
-	from, width := lo.exact(), by.exact()
-	steps := new(big.Rat).Sub(hi.exact(), from)
+	from, width := lo.rational(), by.rational()
+	steps := new(big.Rat).Sub(hi.rational(), from)
 	steps.Quo(steps, width)
 	last := new(big.Int).Quo(steps.Num(), steps.Denom())
 	if !last.IsInt64() || last.Int64() >= maxSteps {
 		d.errorf(step.value, "%s: the range %s to %s with step %s has more than %d values; hint: increase or remove the step", name, lo.text, hi.text, by.text, maxSteps)
 		return
 	}
-	whole := from.IsInt() && width.IsInt() && !strings.Contains(resolve(minimum).Value+resolve(step.value).Value, ".")
+	whole := from.IsInt() && width.IsInt() && !strings.Contains(resolveAlias(minimum).Value+resolveAlias(step.value).Value, ".")
 	for i := range last.Int64() + 1 {
 		v := new(big.Rat).Mul(width, new(big.Rat).SetInt64(i))
 		v.Add(v, from)
@@ -59,12 +59,12 @@ func (d *decoder) stepped(p *param, dist Distribution, minimum, maximum *yaml.No
 		}
 		p.values = append(p.values, c)
 	}
-	p.dist, p.distinct, p.kind = Categorical, p.values, kindOf(p.values)
-	p.boundsInFile = lo.told() + " to " + hi.told() + ", step " + by.told()
+	p.dist, p.distinct, p.kind = Categorical, p.values, commonKind(p.values)
+	p.boundsInFile = lo.displayText() + " to " + hi.displayText() + ", step " + by.displayText()
 }
 
-// exact returns the number as the exact decimal fraction that the file has.
-func (x number) exact() *big.Rat {
+// rational returns the number as the exact decimal fraction that the file has.
+func (x number) rational() *big.Rat {
 	r, ok := new(big.Rat).SetString(x.text)
 	if !ok { // impossible: the text is that of a finite number
 		return new(big.Rat).SetFloat64(x.f)

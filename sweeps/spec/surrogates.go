@@ -23,7 +23,7 @@ func (d *decoder) joinSurrogates(text string) (joined string, ok bool) {
 			continue
 		} else if m[2] < 0 {
 			before := text[:m[0]]
-			at := place{1 + strings.Count(before, "\n"), 1 + utf8.RuneCountInString(before[strings.LastIndexByte(before, '\n')+1:])}
+			at := position{1 + strings.Count(before, "\n"), 1 + utf8.RuneCountInString(before[strings.LastIndexByte(before, '\n')+1:])}
 			d.errorAt(at, "%s is only half of a surrogate pair\nhint: remove it, or write the character itself", escape)
 			return "", false
 		}

@@ -9,7 +9,7 @@ import (
 // WithTimeLimit returns a sweep file with another time_limit. text is written as in a sweep file.
 func WithTimeLimit(source []byte, text string) ([]byte, error) {
 	d := &decoder{}
-	limit := d.duration(nodeOf(text), "--time-limit")
+	limit := d.decodeDuration(parseNode(text), "--time-limit")
 	if len(d.errs) > 0 {
 		return nil, fmt.Errorf("%w: %s", sweeps.ErrInvalid, d.errs[0].Message)
 	}

@@ -9,26 +9,26 @@ import (
 	"swath/sweeps"
 )
 
-// mostOthers is how many values outside a parameter's declaration are listed.
-const mostOthers = 5
+// maxUndeclaredValues is how many values outside a parameter's declaration are listed.
+const maxUndeclaredValues = 5
 
-// stage is a version of a sweep's file, with the indices of its trials.
-type stage struct {
+// fileVersion is a version of a sweep's file, with the indices of its trials.
+type fileVersion struct {
 	file     *Spec
 	from, to int64 // to is exclusive
 }
 
-// stages returns the versions of a sweep's file that have trials, or that may still get some.
-func stages(sw *sweeps.Sweep, latest *Spec) (list []stage) {
+// fileVersions returns the versions of a sweep's file that have trials, or that may still get some.
+func fileVersions(sw *sweeps.Sweep, latest *Spec) (list []fileVersion) {
 	from := int64(0)
 	for _, v := range sw.Versions {
 		if file, err := Parse(v.Source, v.File); err == nil && v.Next > from {
-			list = append(list, stage{file, from, v.Next})
+			list = append(list, fileVersion{file, from, v.Next})
 		}
 		from = v.Next
 	}
 	if sw.Next > from || !sw.State.Terminal() || list == nil {
-		list = append(list, stage{latest, from, sw.Next})
+		list = append(list, fileVersion{latest, from, sw.Next})
 	}
 	return list
 }
@@ -37,7 +37,7 @@ func stages(sw *sweeps.Sweep, latest *Spec) (list []stage) {
 // ran, and those that trials got in another way, such as by swath extend. latest is the current file. trials yields indices and
 // parameters.
 func TriedParameters(sw *sweeps.Sweep, latest *Spec, trials iter.Seq2[int64, sweeps.Params]) (list []ParameterInfo) {
-	versions := stages(sw, latest)
+	versions := fileVersions(sw, latest)
 	described := make([][]ParameterInfo, len(versions))
 	position := func(name string) int {
 		return slices.IndexFunc(list, func(p ParameterInfo) bool { return p.Name == name })
@@ -53,37 +53,37 @@ func TriedParameters(sw *sweeps.Sweep, latest *Spec, trials iter.Seq2[int64, swe
 		}
 	}
 	for i := range list {
-		if text, changed := overStages(list[i].Name, versions, described); changed {
-			list[i].widen(text)
+		if text, changed := describeAcrossVersions(list[i].Name, versions, described); changed {
+			list[i].setWiderText(text)
 		}
 	}
-	names, others := undeclared(versions, trials)
+	names, others := undeclaredValues(versions, trials)
 	for _, name := range names {
-		text := strings.Join(others[name][:min(len(others[name]), mostOthers)], ", ")
-		if len(others[name]) > mostOthers {
+		text := strings.Join(others[name][:min(len(others[name]), maxUndeclaredValues)], ", ")
+		if len(others[name]) > maxUndeclaredValues {
 			text += ", …"
 		}
 		at := position(name)
 		if at < 0 {
 			at, list = len(list), append(list, ParameterInfo{Name: name, Distribution: Constant, Text: notSet})
 		}
-		list[at].widen(list[at].Text + "; also " + text)
+		list[at].setWiderText(list[at].Text + "; also " + text)
 	}
 	return list
 }
 
 const notSet = "not set"
 
-// widen replaces the description with one that has more values.
-func (p *ParameterInfo) widen(text string) {
+// setWiderText replaces the description with one that has more values.
+func (p *ParameterInfo) setWiderText(text string) {
 	p.Text, p.Size = text, 0
 	if p.Distribution == Constant {
 		p.Distribution = Categorical
 	}
 }
 
-// overStages describes a parameter in all versions of the file, and reports whether they differ in it.
-func overStages(name string, versions []stage, described [][]ParameterInfo) (text string, changed bool) {
+// describeAcrossVersions describes a parameter in all versions of the file, and reports whether they differ in it.
+func describeAcrossVersions(name string, versions []fileVersion, described [][]ParameterInfo) (text string, changed bool) {
 	textIn := func(i int) string {
 		if at := slices.IndexFunc(described[i], func(p ParameterInfo) bool { return p.Name == name }); at >= 0 {
 			return described[i][at].Text
@@ -108,15 +108,15 @@ func overStages(name string, versions []stage, described [][]ParameterInfo) (tex
 	return strings.Join(parts, "; "), len(parts) > 1
 }
 
-// undeclared returns the values of trials that their version of the file does not declare, by parameter. Seeds and the parameters
+// undeclaredValues returns the values of trials that their version of the file does not declare, by parameter. Seeds and the parameters
 // that trials define are left out.
-func undeclared(versions []stage, trials iter.Seq2[int64, sweeps.Params]) (names []string, values map[string][]string) {
+func undeclaredValues(versions []fileVersion, trials iter.Seq2[int64, sweeps.Params]) (names []string, values map[string][]string) {
 	values = map[string][]string{}
-	note := func(name string, v any) {
+	addValue := func(name string, v any) {
 		if values[name] == nil {
 			names = append(names, name)
 		}
-		if text := sweeps.FormatValue(v); len(values[name]) <= mostOthers && !slices.Contains(values[name], text) {
+		if text := sweeps.FormatValue(v); len(values[name]) <= maxUndeclaredValues && !slices.Contains(values[name], text) {
 			values[name] = append(values[name], text)
 		}
 	}
@@ -131,13 +131,13 @@ func undeclared(versions []stage, trials iter.Seq2[int64, sweeps.Params]) (names
 		}
 		file := versions[at].file
 		for _, p := range file.Space.params {
-			if v, has := params.Get(p.name()); has && !p.declares(v) {
-				note(p.name(), v)
+			if v, has := params.Get(p.name()); has && !p.declaresValue(v) {
+				addValue(p.name(), v)
 			}
 		}
 		for name, v := range params {
 			if !file.DefineByRun && !slices.Contains(declared[at], name) {
-				note(name, v)
+				addValue(name, v)
 			}
 		}
 	}
@@ -145,18 +145,18 @@ func undeclared(versions []stage, trials iter.Seq2[int64, sweeps.Params]) (names
 	return names, values
 }
 
-// declares reports whether the description of the parameter covers a value.
-func (p *param) declares(v any) bool {
+// declaresValue reports whether the description of the parameter covers a value.
+func (p *param) declaresValue(v any) bool {
 	among := func(values []any) bool {
 		return slices.ContainsFunc(values, func(w any) bool { return equalValues(v, w) })
 	}
 	switch x := asNumber(v); {
-	case among(p.included), p.rungs > 0:
+	case among(p.includeValues), p.rungs > 0:
 		return true
 	case p.dist == Constant:
 		return among(p.values)
 	case p.dist == IntUniform:
-		return x >= float64(p.ilo) && x <= float64(p.ihi)
+		return x >= float64(p.intLo) && x <= float64(p.intHi)
 	case p.dist == Uniform, p.dist == LogUniform:
 		return x >= p.lo && x <= p.hi
 	}

@@ -10,8 +10,8 @@ import (
 // With unique: true, a random sweep over a finite space tries each point once. Its indices count the points of the
 // grid in an order that the seed determines. So the n-th point can be computed without the points before it.
 
-// countable reports whether the number of points, times repeat, can be counted.
-func (s *Space) countable(repeat int64) bool {
+// isEnumerable reports whether the number of points, times repeat, can be counted.
+func (s *Space) isEnumerable(repeat int64) bool {
 	for _, p := range s.params {
 		n := p.gridSize()
 		if n == 0 || repeat > math.MaxInt64/n {
@@ -22,23 +22,23 @@ func (s *Space) countable(repeat int64) bool {
 	return true
 }
 
-// shuffle returns the point at this position of the mixed order.
-func (p *Plan) shuffle(point int64) int64 { return permute(point, p.points, p.order) }
+// shuffledPoint returns the point at this position of the mixed order.
+func (p *Plan) shuffledPoint(point int64) int64 { return permute(point, p.points, p.shuffleKey) }
 
-// permute maps a number below many to another one, by a permutation that the key selects. It is a Feistel network of
-// four rounds on the bits of the number, so no two numbers have the same result. A result that is not below many is
+// permute maps a number below count to another one, by a permutation that the key selects. It is a Feistel network of
+// four rounds on the bits of the number, so no two numbers have the same result. A result that is not below count is
 // permuted again.
-func permute(number, many int64, key uint64) int64 {
-	half := (bits.Len64(uint64(many-1)) + 1) / 2
+func permute(number, count int64, key uint64) int64 {
+	half := (bits.Len64(uint64(count-1)) + 1) / 2
 	mask := uint64(1)<<half - 1
 	x := uint64(number)
 	for {
 		left, right := x>>half, x&mask
 		for round := range uint64(4) {
-			left, right = right, left^mix(key+gamma*(right+round<<half))&mask
+			left, right = right, left^splitMix64(key+gamma*(right+round<<half))&mask
 		}
 		x = left<<half | right
-		if x < uint64(many) {
+		if x < uint64(count) {
 			return int64(x)
 		}
 	}
@@ -51,32 +51,32 @@ func (p *Plan) checkUnique() error {
 	if left > p.size/rare {
 		return nil
 	}
-	return p.spec.errorAt(p.spec.places.keys["method"], "the constraints leave %d of %d configurations, too few for random search to find; hint: use method: grid, which enumerates them", left/p.repeat, p.points)
+	return p.spec.errorAt(p.spec.positions.keys["method"], "the constraints leave %d of %d configurations, too few for random search to find; hint: use method: grid, which enumerates them", left/p.repeat, p.points)
 }
 
-// lookedForRepeats is how many draws are compared to find repeated points.
-const lookedForRepeats = 1000
+// maxDrawsCompared is how many draws are compared to find repeated points.
+const maxDrawsCompared = 1000
 
 // Repeats warns of a random sweep over so few points that it draws some of them again; nil for none.
 func (p *Plan) Repeats() *FileError {
-	if p.spec.Method != Random || !p.draws || p.crossed != nil || p.spec.DefineByRun || !p.spec.Space.countable(1) {
+	if p.spec.Method != Random || !p.isSampled || p.roleGrid != nil || p.spec.DefineByRun || !p.spec.Space.isEnumerable(1) {
 		return nil
 	}
-	draws := min(p.size/p.repeat, lookedForRepeats)
-	seen, again := map[string]bool{}, 0
+	draws := min(p.size/p.repeat, maxDrawsCompared)
+	seen, duplicates := map[string]bool{}, 0
 	for n := range draws {
-		e, err := p.draw(n)
+		e, err := p.evaluateDraw(n)
 		if err != nil {
 			continue // its trial will report the error
 		}
-		point := string(sweeps.AppendPoint(nil, p.spec.Space.assemble(e.values, e.known)))
+		point := string(sweeps.AppendPoint(nil, p.spec.Space.buildParams(e.values, e.isKnown)))
 		if seen[point] {
-			again++
+			duplicates++
 		}
 		seen[point] = true
 	}
-	if again == 0 {
+	if duplicates == 0 {
 		return nil
 	}
-	return p.spec.errorAt(p.spec.places.keys["method"], "%d of the first %d draws repeat an earlier configuration; hint: add unique: true to try each configuration once", again, draws)
+	return p.spec.errorAt(p.spec.positions.keys["method"], "%d of the first %d draws repeat an earlier configuration; hint: add unique: true to try each configuration once", duplicates, draws)
 }

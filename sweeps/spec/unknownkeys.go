@@ -18,8 +18,8 @@ import (
 // wandbKeys are the keys that both W&B and swath read.
 var wandbKeys = []string{"name", "description", "method", "metric", "metrics", "parameters", "run_cap", "program", "command", "early_terminate", "metric_constraints"}
 
-// withoutEffect has a hint for each W&B key whose feature swath offers in another form.
-var withoutEffect = map[string]string{
+// unsupportedWandbKeys has a hint for each W&B key whose feature swath offers in another form.
+var unsupportedWandbKeys = map[string]string{
 	"job":        "program or command specifies what runs",
 	"image_uri":  "program or command specifies what runs",
 	"scheduler":  "for early stopping, use early_terminate; to limit concurrency, use max_concurrent_trials",
@@ -87,7 +87,7 @@ func (c *keyChecker) acceptSwathKey(e entry) bool {
 	case mayBeForeign && e.key == "trainer":
 		c.warnf(e.at, "trainer has no effect, because program or command specifies what runs")
 	case mayBeForeign && !keyAccepts(e.key, e.value):
-		c.warnf(e.at, "%s has no effect, because it cannot be %s", e.key, describe(e.value))
+		c.warnf(e.at, "%s has no effect, because it cannot be %s", e.key, describeNode(e.value))
 	default:
 		return true
 	}
@@ -100,16 +100,16 @@ func (c *keyChecker) reportUnsupportedKey(e entry) {
 	if slices.Contains(ignoredKeys, e.key) || isTemplate(e) || namesProgram {
 		return
 	}
-	t, isOfOtherTool := translate(e, c.topLevel)
+	t, isOfOtherTool := translateForeignKey(e, c.topLevel)
 	switch {
 	case isOfOtherTool:
 		c.reportKeyOfOtherTool(e, t)
-	case withoutEffect[e.key] != "":
-		c.warnf(e.at, "%s has no effect; hint: %s", e.key, withoutEffect[e.key])
+	case unsupportedWandbKeys[e.key] != "":
+		c.warnf(e.at, "%s has no effect; hint: %s", e.key, unsupportedWandbKeys[e.key])
 	case e.key == "sweep" && !c.isWandbFile:
 		c.errorf(e.at, "unknown key \"sweep\"; hint: move its keys to the top level of the file")
 		for _, key := range keyNames {
-			c.meant[key] = true
+			c.intendedKeys[key] = true
 		}
 	default:
 		c.suggestIntendedKey(e)
@@ -118,11 +118,11 @@ func (c *keyChecker) reportUnsupportedKey(e entry) {
 
 // reportKeyOfOtherTool adds a warning or an error that shows swath's equivalent of a key of Optuna, Ray Tune or a similar tool.
 func (c *keyChecker) reportKeyOfOtherTool(e entry, t translation) {
-	mayBeMisspelled := !c.isWandbFile && foreignKeys[e.key] == "" && suggest.Closest(e.key, keyNames) != ""
+	mayBeMisspelled := !c.isWandbFile && keySynonyms[e.key] == "" && suggest.Closest(e.key, keyNames) != ""
 	replacesMethod := t.key == "method" && !c.hasKey("method", "metrics")
 	if mayBeMisspelled || replacesMethod {
 		c.errorf(e.at, "unknown key %q; hint: %s", e.key, t.hint)
-		c.meant[t.key] = true
+		c.intendedKeys[t.key] = true
 		return
 	}
 	c.warnOfKey(e, "unknown key %q has no effect; hint: %s", e.key, t.hint)
@@ -138,22 +138,22 @@ func (c *keyChecker) suggestIntendedKey(e entry) {
 	}
 	replacesProgram := slices.Contains(programKeys, intended) && !c.hasKey(programKeys...)
 	replacesRequiredKey := slices.Contains(requiredKeys, intended) && !c.hasKey(intended)
-	isOptionalSynonym := foreignKeys[e.key] != "" && !replacesRequiredKey
+	isOptionalSynonym := keySynonyms[e.key] != "" && !replacesRequiredKey
 	switch {
 	case c.isWandbFile && replacesProgram: // the file can be planned, but not run
-		c.refusef(e.at, "%s", message)
-		c.meant[intended] = true
+		c.submitErrorf(e.at, "%s", message)
+		c.intendedKeys[intended] = true
 	case c.isWandbFile || isOptionalSynonym || slices.Contains(lenientKeys, intended):
 		c.warnOfKey(e, "%s", message)
 	default:
 		c.errorf(e.at, "%s", message)
-		c.meant[intended] = true
+		c.intendedKeys[intended] = true
 	}
 }
 
 // guessIntendedKey returns the key that the user probably meant, or "", and a message that suggests it.
 func (c *keyChecker) guessIntendedKey(e entry) (key, message string) {
-	key = foreignKeys[e.key]
+	key = keySynonyms[e.key]
 	if key == "" {
 		if c.looksLikeParameter(e.value) {
 			return "parameters", fmt.Sprintf("%q looks like a parameter; hint: indent it under parameters", e.key)
@@ -187,11 +187,13 @@ func (c *keyChecker) warnOfUnknownKeys() {
 
 // warnOfKey adds a warning that is shown even if the file has errors, because it may explain them.
 func (c *keyChecker) warnOfKey(e entry, format string, args ...any) {
-	c.strays = append(c.strays, newFileError(c.file, placeOf(e.at), format, args...))
+	c.keyWarnings = append(c.keyWarnings, newFileError(c.file, positionOf(e.at), format, args...))
 }
 
 // keyAccepts reports whether a value has the right type for a top-level key.
-func keyAccepts(key string, value *yaml.Node) bool { return keysOfFile()[key].value.takes(value) }
+func keyAccepts(key string, value *yaml.Node) bool {
+	return fileKeyDocs()[key].value.acceptsType(value)
+}
 
 // isTemplate reports whether an entry only holds values for YAML aliases, as in x-common: &common {…}.
 func isTemplate(e entry) bool { return strings.HasPrefix(e.key, "x-") || hasAnchor(e.value) }

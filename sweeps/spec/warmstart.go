@@ -29,32 +29,32 @@ func (s *Spec) RunsLike(other *Spec) bool {
 	return other.Method != PBT && slices.Equal(a.trainerIdentity(), b.trainerIdentity())
 }
 
-// prior has the earlier trials that a search learns from, besides its own.
-type prior struct {
-	results   []*sweeps.Trial   // of other sweeps
-	estimates [][]*sweeps.Trial // by source
-	warm      bool              // whether there are trials of other sweeps
+// priorTrials has the earlier trials that a search learns from, besides its own.
+type priorTrials struct {
+	results      []*sweeps.Trial   // of other sweeps
+	estimates    [][]*sweeps.Trial // by source
+	hasWarmStart bool              // whether there are trials of other sweeps
 }
 
-// having returns the trials that have no other values than the given ones.
-func (k prior) having(values map[string]any) prior {
-	part := prior{results: having(k.results, values), warm: k.warm}
+// withValues returns the trials that have no other values than the given ones.
+func (k priorTrials) withValues(values map[string]any) priorTrials {
+	part := priorTrials{results: trialsWithValues(k.results, values), hasWarmStart: k.hasWarmStart}
 	for _, group := range k.estimates {
-		part.estimates = append(part.estimates, having(group, values))
+		part.estimates = append(part.estimates, trialsWithValues(group, values))
 	}
 	return part
 }
 
-// followsSchedule reports whether the method has a fixed number of trials, so that none of them can be replaced.
-func (p *Plan) followsSchedule() bool { return p.spec.Method == Hyperband || p.spec.Method == PBT }
+// hasFixedSchedule reports whether the method has a fixed number of trials, so that none of them can be replaced.
+func (p *Plan) hasFixedSchedule() bool { return p.spec.Method == Hyperband || p.spec.Method == PBT }
 
-// split separates the trials that count as the sweep's own from the prior. The configuration of index next stays, because its
+// separatePriorTrials separates the trials that count as the sweep's own from the prior. The configuration of index next stays, because its
 // remaining repetitions are copied from it.
-func (p *Plan) split(trials []*sweeps.Trial, sources []Source, next int64) (own []*sweeps.Trial, k prior) {
+func (p *Plan) separatePriorTrials(trials []*sweeps.Trial, sources []Source, next int64) (own []*sweeps.Trial, prior priorTrials) {
 	var edited, extended []*sweeps.Trial
 	for _, t := range trials {
 		switch {
-		case t.Index/p.repeat == next/p.repeat || len(p.outdated(t)) == 0:
+		case t.Index/p.repeat == next/p.repeat || len(p.outdatedParameters(t)) == 0:
 			own = append(own, t)
 		case t.Origin.Kind == "":
 			edited = append(edited, t)
@@ -62,98 +62,98 @@ func (p *Plan) split(trials []*sweeps.Trial, sources []Source, next int64) (own 
 			extended = append(extended, t)
 		}
 	}
-	k.estimates = [][]*sweeps.Trial{edited, extended}
+	prior.estimates = [][]*sweeps.Trial{edited, extended}
 	for _, source := range sources {
 		var estimates []*sweeps.Trial
 		for _, t := range source.Trials {
-			k.warm = true
-			if p.identical(source, t) {
-				k.results = append(k.results, t)
+			prior.hasWarmStart = true
+			if p.isIdenticalResult(source, t) {
+				prior.results = append(prior.results, t)
 			} else {
 				estimates = append(estimates, t)
 			}
 		}
-		k.estimates = append(k.estimates, estimates)
+		prior.estimates = append(prior.estimates, estimates)
 	}
-	k.estimates = slices.DeleteFunc(k.estimates, func(group []*sweeps.Trial) bool { return len(group) == 0 })
-	return own, k
+	prior.estimates = slices.DeleteFunc(prior.estimates, func(group []*sweeps.Trial) bool { return len(group) == 0 })
+	return own, prior
 }
 
-// outdated returns the parameters in which one of the sweep's trials differs from what the file would run now, because the file was
+// outdatedParameters returns the parameters in which one of the sweep's trials differs from what the file would run now, because the file was
 // edited or a user extended the trial. Another seed is only a repetition.
-func (p *Plan) outdated(t *sweeps.Trial) []string {
-	isOfCurrentFile := t.Index/p.repeat*p.repeat >= p.from && t.Origin.Kind == ""
-	if isOfCurrentFile || p.followsSchedule() {
+func (p *Plan) outdatedParameters(t *sweeps.Trial) []string {
+	isOfCurrentFile := t.Index/p.repeat*p.repeat >= p.firstIndex && t.Origin.Kind == ""
+	if isOfCurrentFile || p.hasFixedSchedule() {
 		return nil
 	}
 	seeds := p.spec.SeedParameters()
 	differences := func(q *Plan) []string {
-		return slices.DeleteFunc(q.differences(t.Params), func(name string) bool { return slices.Contains(seeds, name) })
+		return slices.DeleteFunc(q.differingParameters(t.Params), func(name string) bool { return slices.Contains(seeds, name) })
 	}
 	if p.spec.IsBaseline(t.Params) {
-		return differences(p.more[0])
+		return differences(p.subplans[0])
 	}
 	names := differences(p)
 	// An item of include may replace a constant.
-	if len(names) > 0 && slices.ContainsFunc(p.more[p.spec.baselines():], func(q *Plan) bool { return len(differences(q)) == 0 }) {
+	if len(names) > 0 && slices.ContainsFunc(p.subplans[p.spec.baselineCount():], func(q *Plan) bool { return len(differences(q)) == 0 }) {
 		return nil
 	}
 	return names
 }
 
-// identical reports whether a trial of another sweep is a result of this one. It may still lie outside the search space.
-func (p *Plan) identical(source Source, t *sweeps.Trial) bool {
-	return t.State == sweeps.TrialFinished && p.ranSame(source, t) && len(p.foreign(t.Params)) == 0
+// isIdenticalResult reports whether a trial of another sweep is a result of this one. It may still lie outside the search space.
+func (p *Plan) isIdenticalResult(source Source, t *sweeps.Trial) bool {
+	return t.State == sweeps.TrialFinished && p.ranSameProgram(source, t) && len(p.warmStartDifferences(t.Params)) == 0
 }
 
-func (p *Plan) ranSame(source Source, t *sweeps.Trial) bool {
+func (p *Plan) ranSameProgram(source Source, t *sweeps.Trial) bool {
 	return p.spec.FillsStudy() || (source.Same != nil && source.Same(t))
 }
 
-// foreign is like differences for a trial of another sweep, which must also have the full budget.
-func (p *Plan) foreign(params sweeps.Params) []string {
-	names := p.differences(params)
+// warmStartDifferences is like differingParameters for a trial of another sweep, which must also have the full budget.
+func (p *Plan) warmStartDifferences(params sweeps.Params) []string {
+	names := p.differingParameters(params)
 	if b := p.spec.Budget; b != nil {
-		if rung, _ := b.rung(params); rung != len(b.Rungs)-1 {
+		if rung, _ := b.rungOf(params); rung != len(b.Rungs)-1 {
 			names = append(names, b.Parameter)
 		}
 	}
 	return names
 }
 
-// differences returns the parameters that the file would set otherwise at the point of a trial: constants and expressions with
+// differingParameters returns the parameters that the file would set otherwise at the point of a trial: constants and expressions with
 // another value, and parameters that only one of the two has. Output paths do not count.
-func (p *Plan) differences(params sweeps.Params) (names []string) {
+func (p *Plan) differingParameters(params sweeps.Params) (names []string) {
 	space := p.spec.Space
 	e := newEvaluator(space)
 	for i, q := range space.params {
 		isBudget := p.spec.Budget != nil && p.spec.Budget.param == i
-		if q.couples != nil || (q.dist == Constant && !isBudget) || q.isComputed() {
+		if q.zipMembers != nil || (q.dist == Constant && !isBudget) || q.isComputed() {
 			continue
 		}
 		if v, has := params.Get(q.name()); has {
 			e.set(i, v)
-		} else if q.when == nil && q.absent == nil {
+		} else if q.when == nil && q.absentRows == nil {
 			return []string{q.name()}
 		}
 	}
 	for i, q := range space.params {
-		if q.couples != nil && q.dist != Constant {
-			row, has := q.rowOf(params)
+		if q.zipMembers != nil && q.dist != Constant {
+			row, has := q.findZipRow(params)
 			if !has {
-				return []string{q.couples[0].name()}
+				return []string{q.zipMembers[0].name()}
 			}
 			e.set(i, int64(row))
 		}
 	}
-	derived := e.deriveAll() == nil
-	want := space.assemble(e.values, e.known)
+	isFullyDerived := e.deriveAll() == nil
+	want := space.buildParams(e.values, e.isKnown)
 	declared := space.names()
 	for _, name := range declared {
 		v, has := params.Get(name)
-		w, should := want.Get(name)
-		presenceDiffers := has != should && derived
-		valueDiffers := has && should && !equalValues(v, w)
+		w, isExpected := want.Get(name)
+		presenceDiffers := has != isExpected && isFullyDerived
+		valueDiffers := has && isExpected && !equalValues(v, w)
 		if presenceDiffers || valueDiffers {
 			names = append(names, name)
 		}
@@ -176,17 +176,17 @@ func (p *Plan) differences(params sweeps.Params) (names []string) {
 	return slices.DeleteFunc(names, func(name string) bool { return configurations.IsOutputPath(name, params[name]) })
 }
 
-// whyEstimate explains the parameters of a trial that repeats an estimate.
-const whyEstimate = "one of the best earlier configurations, which has not run with this sweep's constants and code"
+// estimateReason explains the parameters of a trial that repeats an estimate.
+const estimateReason = "one of the best earlier configurations, which has not run with this sweep's constants and code"
 
-// inform adds the prior to a history, and returns the point of an estimate that runs before the search proposes its own; nil for none.
+// addPriorToHistory adds the prior to a history, and returns the point of an estimate that runs before the search proposes its own; nil for none.
 // It leaves out failed trials, because they may not fail here.
-func (p *Plan) inform(h *search.History, space search.Space, k prior, locate func(*sweeps.Trial) (search.Point, bool)) search.Point {
+func (p *Plan) addPriorToHistory(h *search.History, space search.Space, k priorTrials, locate func(*sweeps.Trial) (search.Point, bool)) search.Point {
 	observe := func(trials []*sweeps.Trial) (list []search.Result) {
-		for _, configuration := range p.earlierConfigurations(trials) {
-			if ranked := p.ranked(configuration); len(ranked) > 0 {
+		for _, configuration := range p.groupPriorTrials(trials) {
+			if ranked := p.rankableTrials(configuration); len(ranked) > 0 {
 				if point, inside := locate(ranked[0]); inside {
-					list = append(list, p.mean(point, ranked, p.cost))
+					list = append(list, p.meanResult(point, ranked, p.cost))
 				}
 			}
 		}
@@ -199,29 +199,29 @@ func (p *Plan) inform(h *search.History, space search.Space, k prior, locate fun
 		estimates = append(estimates, observe(group))
 	}
 	*h = h.WithEstimates(space, estimates)
-	if k.warm { // an early edit does not end the random start
+	if k.hasWarmStart { // an early edit does not end the random start
 		h.Earlier = len(h.Finished) - own
 	}
-	return h.NextEstimate(space, estimates, p.mostEstimates())
+	return h.NextEstimate(space, estimates, p.maxRerunEstimates())
 }
 
-// locator returns [Plan.locate] as [Plan.inform] needs it.
-func (p *Plan) locator(axes []axis, space search.Space) func(*sweeps.Trial) (search.Point, bool) {
-	return func(t *sweeps.Trial) (search.Point, bool) { return p.locate(axes, space, t.Params) }
+// trialLocator returns [Plan.pointOf] as [Plan.addPriorToHistory] needs it.
+func (p *Plan) trialLocator(axes []axis, space search.Space) func(*sweeps.Trial) (search.Point, bool) {
+	return func(t *sweeps.Trial) (search.Point, bool) { return p.pointOf(axes, space, t.Params) }
 }
 
-// mostEstimates is how many estimates may run first: a quarter of the trials that remained at the last edit, and no more than the random start that they replace.
-func (p *Plan) mostEstimates() int {
+// maxRerunEstimates is how many estimates may run first: a quarter of the trials that remained at the last edit, and no more than the random start that they replace.
+func (p *Plan) maxRerunEstimates() int {
 	if p.spec.RunCap == 0 {
 		return search.Spread
 	}
-	return int(min(max(p.spec.RunCap-p.from, 0)/4/p.repeat, search.Spread))
+	return int(min(max(p.spec.RunCap-p.firstIndex, 0)/4/p.repeat, search.Spread))
 }
 
-// withoutMissing removes the configurations whose trials all failed transiently, so that the search continues as if they had never
+// withoutTransientFailures removes the configurations whose trials all failed transiently, so that the search continues as if they had never
 // run, and usually proposes them again. A configuration that fails a second time stays, as one without a result, or the search could
 // repeat it for ever.
-func (p *Plan) withoutMissing(trials []*sweeps.Trial, next int64) (kept []*sweeps.Trial) {
+func (p *Plan) withoutTransientFailures(trials []*sweeps.Trial, next int64) (kept []*sweeps.Trial) {
 	if !p.spec.Replaces() {
 		return trials
 	}
@@ -277,9 +277,9 @@ type Earlier struct {
 
 // Earlier counts the finished trials of warm_start, and of earlier versions of the file, that lie in the search space.
 func (p *Plan) Earlier(trials []*sweeps.Trial, sources []Source) (n Earlier) {
-	axes, space := p.spec.Space.axes()
+	axes, space := p.spec.Space.searchAxes()
 	usable := func(t *sweeps.Trial) bool {
-		_, inside := p.locate(axes, space, t.Params)
+		_, inside := p.pointOf(axes, space, t.Params)
 		return inside && p.hasResult(t)
 	}
 	differences := map[string]bool{}
@@ -294,14 +294,14 @@ func (p *Plan) Earlier(trials []*sweeps.Trial, sources []Source) (n Earlier) {
 		}
 	}
 	for _, t := range trials {
-		if t.Index < p.from && usable(t) {
-			count(p.outdated(t), true)
+		if t.Index < p.firstIndex && usable(t) {
+			count(p.outdatedParameters(t), true)
 		}
 	}
 	for _, source := range sources {
 		for _, t := range source.Trials {
 			if usable(t) {
-				count(p.foreign(t.Params), p.ranSame(source, t))
+				count(p.warmStartDifferences(t.Params), p.ranSameProgram(source, t))
 			}
 		}
 	}
@@ -311,16 +311,16 @@ func (p *Plan) Earlier(trials []*sweeps.Trial, sources []Source) (n Earlier) {
 
 // Results returns the trials of a source that are results of this sweep, including those outside its search space.
 func (p *Plan) Results(source Source) []*sweeps.Trial {
-	return slices.DeleteFunc(slices.Clone(source.Trials), func(t *sweeps.Trial) bool { return !p.identical(source, t) })
+	return slices.DeleteFunc(slices.Clone(source.Trials), func(t *sweeps.Trial) bool { return !p.isIdenticalResult(source, t) })
 }
 
 // Unstarted returns how many trials the baseline and the items of include need that none of the trials stands for.
 func (p *Plan) Unstarted(trials []*sweeps.Trial) (n int64) {
 	if p.spec.Method.Searches() {
-		trials, _ = p.split(trials, nil, math.MaxInt64)
+		trials, _ = p.separatePriorTrials(trials, nil, math.MaxInt64)
 	}
-	for _, q := range p.more {
-		if !slices.ContainsFunc(trials, func(t *sweeps.Trial) bool { return q.fixes(t.Params) }) {
+	for _, q := range p.subplans {
+		if !slices.ContainsFunc(trials, func(t *sweeps.Trial) bool { return q.matchesConstants(t.Params) }) {
 			n += p.repeat
 		}
 	}

@@ -74,7 +74,7 @@ func editedSweep(t *testing.T, before, after string, trials int) (*sweeps.Sweep,
 
 func estimatesAmong(trials []*sweeps.Trial) (n int) {
 	for _, t := range trials {
-		if strings.Contains(t.Why, whyEstimate) {
+		if strings.Contains(t.Why, estimateReason) {
 			n++
 		}
 	}
@@ -135,7 +135,7 @@ func TestAnEditOfAConstantTurnsResultsIntoEstimates(t *testing.T) {
 		t.Errorf("earlier and unstarted trials: %s", got)
 	}
 	added := searchOn(t, p, short, nil, 99, nil)[len(short):]
-	if len(added) != 14 || added[0].Why != whyBaseline || valley(added[1].Params) != 1 {
+	if len(added) != 14 || added[0].Why != baselineReason || valley(added[1].Params) != 1 {
 		t.Errorf("%d trials follow, beginning with %s and %s", len(added), added[0].Params.JSON(), added[1].Params.JSON())
 	}
 	_, p = editedSweep(t, refining+starts, strings.Replace(refining, "4, 5", "4, 5, 6", 1)+starts, len(short))
@@ -148,12 +148,12 @@ func TestAnEditOfAConstantTurnsResultsIntoEstimates(t *testing.T) {
 func TestEstimatesAreShiftedToTheResults(t *testing.T) {
 	short := searchOn(t, mustRead(t, refining), nil, nil, 99, nil)
 	p := mustRead(t, longer+"run_cap: 4")
-	own, k := p.split(searchOn(t, p, nil, identical(short), 1, nil), identical(short), 1)
-	axes, space := p.spec.Space.axes()
-	h := p.history(axes, space, own, -1)
-	p.inform(&h, space, k, p.locator(axes, space))
+	own, k := p.separatePriorTrials(searchOn(t, p, nil, identical(short), 1, nil), identical(short), 1)
+	axes, space := p.spec.Space.searchAxes()
+	h := p.searchHistory(axes, space, own, -1)
+	p.addPriorToHistory(&h, space, k, p.trialLocator(axes, space))
 	for _, r := range h.Finished {
-		planned, err := p.atPoint(0, axes, r.Point)
+		planned, err := p.trialAtPoint(0, axes, r.Point)
 		if err != nil || math.Abs(r.Value-valley(planned.Params)) > 1e-9 {
 			t.Errorf("the model has %v for %s (%v)", r.Value, planned.Params.JSON(), err)
 		}
@@ -182,8 +182,8 @@ func TestTransientFailuresAreMissingResults(t *testing.T) {
 		if got := finished(searchOn(t, p, nil, nil, 20, everyFourth(rateLimit))); !slices.Equal(got, want) {
 			t.Errorf("%s: rate limits changed the search:\n%s\nwant\n%s", method, got, want)
 		}
-		axes, space := p.spec.Space.axes()
-		h := p.history(axes, space, searchOn(t, p, nil, nil, 2, everyFourth(sweeps.Outcome{Class: sweeps.ClassOOM, Message: rateLimit.Message})), -1)
+		axes, space := p.spec.Space.searchAxes()
+		h := p.searchHistory(axes, space, searchOn(t, p, nil, nil, 2, everyFourth(sweeps.Outcome{Class: sweeps.ClassOOM, Message: rateLimit.Message})), -1)
 		if len(h.Finished) != 2 || !math.IsNaN(h.Finished[1].Value) {
 			t.Errorf("%s: running out of memory gives the history %+v", method, h)
 		}

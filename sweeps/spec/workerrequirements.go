@@ -11,7 +11,7 @@ import (
 // trainer checks again.
 func (s *Spec) Requirements() []sweeps.Requirement {
 	list := slices.Clip(s.Requires)
-	for _, f := range s.needs.worker {
+	for _, f := range s.requiredFeatures.worker {
 		list = append(list, workerFeature(f))
 	}
 	// Compatibility: needed for releases up to 59b84696.
@@ -23,19 +23,19 @@ func (s *Spec) Requirements() []sweeps.Requirement {
 		list = append(list, workerFeature(sweeps.FeatureDestinations))
 	}
 	asks := func(p *param) bool {
-		return p.name() == "precision" && (slices.Contains(p.values, any("bf16")) || slices.Contains(p.included, any("bf16")))
+		return p.name() == "precision" && (slices.Contains(p.values, any("bf16")) || slices.Contains(p.includeValues, any("bf16")))
 	}
 	if s.Trainer == "" || s.GivesGPU() || !slices.ContainsFunc(s.Space.params, asks) {
 		return list
 	}
-	return append(list, bf16{})
+	return append(list, bf16Requirement{})
 }
 
-// bf16 requires a CPU that computes matrix products in bf16.
-type bf16 struct{}
+// bf16Requirement requires a CPU that computes matrix products in bf16.
+type bf16Requirement struct{}
 
-func (bf16) Met(w sweeps.Worker) bool { return w.Labels[sweeps.LabelBF16] != "" }
+func (bf16Requirement) Met(w sweeps.Worker) bool { return w.Labels[sweeps.LabelBF16] != "" }
 
-func (bf16) String() string { return "a CPU with AMX, for precision: bf16" }
+func (bf16Requirement) String() string { return "a CPU with AMX, for precision: bf16" }
 
-func (bf16) Remedy() string { return "train with precision: float32" }
+func (bf16Requirement) Remedy() string { return "train with precision: float32" }

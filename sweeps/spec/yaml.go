@@ -31,70 +31,70 @@ var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // decoder collects the mistakes of one file while it is read.
 type decoder struct {
-	file   string
-	lines  []string // of the source, to find a column within a scalar
-	errs   []*FileError
-	warned []*FileError
-	// slipped are warnings about typographic characters. They are also shown with errors, which they may explain.
-	slipped []*FileError
-	// refused are mistakes that keep a new sweep from running, but the file can still be read.
-	refused []*FileError
-	// strays are warnings about top-level keys without an effect. They are also shown with errors, which they may
+	file     string
+	lines    []string // of the source, to find a column within a scalar
+	errs     []*FileError
+	warnings []*FileError
+	// typographyWarnings are warnings about typographic characters. They are also shown with errors, which they may explain.
+	typographyWarnings []*FileError
+	// submitErrors are mistakes that keep a new sweep from running, but the file can still be read.
+	submitErrors []*FileError
+	// keyWarnings are warnings about top-level keys without an effect. They are also shown with errors, which they may
 	// explain.
-	strays []*FileError
-	// meant are the keys that unknown keys were probably meant to be. A message that such a key is missing would be
+	keyWarnings []*FileError
+	// intendedKeys are the keys that unknown keys were probably meant to be. A message that such a key is missing would be
 	// redundant.
-	meant map[string]bool
-	// tried are the parameters that the file has, whether valid or not.
-	tried map[string]bool
-	// zipped are the names that the file's zip has.
-	zipped map[string]bool
-	// fixed are the parameters to which a point of include gives a value, while the file is decoded for that point.
-	fixed map[string]*yaml.Node
-	// derived are the entries of metrics that have an expr.
-	derived []*derivedMetric
+	intendedKeys map[string]bool
+	// declaredNames are the parameters that the file has, whether valid or not.
+	declaredNames map[string]bool
+	// zippedNames are the names that the file's zip has.
+	zippedNames map[string]bool
+	// fixedValues are the parameters to which a point of include gives a value, while the file is decoded for that point.
+	fixedValues map[string]*yaml.Node
+	// derivedMetrics are the entries of metrics that have an expr.
+	derivedMetrics []*derivedMetric
 	// foreignGoal is the goal that another tool's key specifies, as in mode: max. Only hints use it.
-	foreignGoal sweeps.Goal
-	byRun       bool // the file has define_by_run, so it may have no parameters
+	foreignGoal   sweeps.Goal
+	isDefineByRun bool // the file has define_by_run, so it may have no parameters
 }
 
 func (d *decoder) errorf(n *yaml.Node, format string, args ...any) {
-	d.errorAt(placeOf(n), format, args...)
+	d.errorAt(positionOf(n), format, args...)
 }
 
-func (d *decoder) errorAt(at place, format string, args ...any) {
+func (d *decoder) errorAt(at position, format string, args ...any) {
 	d.errs = append(d.errs, newFileError(d.file, at, format, args...))
 }
 
 func (d *decoder) warnf(n *yaml.Node, format string, args ...any) {
-	d.warned = append(d.warned, newFileError(d.file, placeOf(n), format, args...))
+	d.warnings = append(d.warnings, newFileError(d.file, positionOf(n), format, args...))
 }
 
-// warnAs is warnf for a warning with a kind.
-func (d *decoder) warnAs(kind string, n *yaml.Node, format string, args ...any) {
+// warnWithKind is warnf for a warning with a kind.
+func (d *decoder) warnWithKind(kind string, n *yaml.Node, format string, args ...any) {
 	d.warnf(n, format, args...)
-	d.warned[len(d.warned)-1].Kind = kind
+	d.warnings[len(d.warnings)-1].Kind = kind
 }
 
-func (d *decoder) refusef(n *yaml.Node, format string, args ...any) {
-	d.refused = append(d.refused, newFileError(d.file, placeOf(n), format, args...))
+func (d *decoder) submitErrorf(n *yaml.Node, format string, args ...any) {
+	d.submitErrors = append(d.submitErrors, newFileError(d.file, positionOf(n), format, args...))
 }
 
-// downgrade turns the errors from index first on into warnings, because W&B runs such a sweep. effect begins each
+// downgradeToWarnings turns the errors from index first on into warnings, because W&B runs such a sweep. effect begins each
 // message.
-func (d *decoder) downgrade(first int, effect string) {
+func (d *decoder) downgradeToWarnings(first int, effect string) {
 	for _, e := range d.errs[first:] {
 		e.Message = effect + e.Message
-		d.warned = append(d.warned, e)
+		d.warnings = append(d.warnings, e)
 	}
 	d.errs = d.errs[:first]
 }
 
-func placeOf(n *yaml.Node) place { return place{max(n.Line, 1), max(n.Column, 1)} }
+func positionOf(n *yaml.Node) position { return position{max(n.Line, 1), max(n.Column, 1)} }
 
-// document parses the source into its root node; nil if that is impossible, and then
+// parseDocument parses the source into its root node; nil if that is impossible, and then
 // the reason is among the errors.
-func (d *decoder) document(source []byte) *yaml.Node {
+func (d *decoder) parseDocument(source []byte) *yaml.Node {
 	text, ok := d.toUTF8(source)
 	if !ok {
 		return nil
@@ -111,34 +111,34 @@ func (d *decoder) document(source []byte) *yaml.Node {
 		err = decodeYAML(dec, &doc)
 	}
 	if errors.Is(err, io.EOF) {
-		d.errorAt(place{1, 1}, "the file is empty; hint: a sweep needs at least method, parameters, and trainer or program")
+		d.errorAt(position{1, 1}, "the file is empty; hint: a sweep needs at least method, parameters, and trainer or program")
 		return nil
 	}
 	if err != nil {
-		d.syntax(err)
+		d.reportSyntaxError(err)
 		return nil
 	}
 	var second yaml.Node
 	if err := decodeYAML(dec, &second); err == nil {
 		d.errorf(&second, "a second YAML document starts here; hint: put each sweep in its own file")
 	} else if !errors.Is(err, io.EOF) {
-		d.syntax(err)
+		d.reportSyntaxError(err)
 	}
 	if len(doc.Content) == 0 {
-		d.errorAt(place{1, 1}, "the file is empty; hint: a sweep needs at least method, parameters, and trainer or program")
+		d.errorAt(position{1, 1}, "the file is empty; hint: a sweep needs at least method, parameters, and trainer or program")
 		return nil
 	}
 	root := doc.Content[0]
-	x := &expansion{sizes: map[*yaml.Node]int{}, open: map[*yaml.Node]bool{}}
-	if n := x.of(root); x.loop != nil {
+	x := &nodeCounter{sizes: map[*yaml.Node]int{}, visiting: map[*yaml.Node]bool{}}
+	if n := x.countExpanded(root); x.loop != nil {
 		d.errorf(x.loop, "the alias *%s is inside the value that it refers to; hint: write the value out", x.loop.Value)
 		return nil
 	} else if n > maxNodes {
 		d.errorf(root, "the file has more than %d values after its aliases are expanded; hint: list fewer values, or use min and max", maxNodes)
 		return nil
 	}
-	d.slips(root)
-	return resolve(root)
+	d.checkTypography(root)
+	return resolveAlias(root)
 }
 
 // decodeYAML guards against a panic of the YAML library: no input may take swath down.
@@ -151,9 +151,9 @@ func decodeYAML(dec *yaml.Decoder, n *yaml.Node) (err error) {
 	return dec.Decode(n)
 }
 
-func (d *decoder) syntax(err error) {
+func (d *decoder) reportSyntaxError(err error) {
 	text := err.Error()
-	at := place{1, 1}
+	at := position{1, 1}
 	if m := yamlLine().FindStringSubmatch(text); m != nil {
 		text = text[len(m[0]):]
 		line, err := strconv.Atoi(m[1])
@@ -171,11 +171,11 @@ func (d *decoder) syntax(err error) {
 			if strings.Contains(indent, "\t") {
 				text = "a tab in the indentation; hint: indent with spaces"
 			} else if hint, where := d.syntaxHint(at.line); hint != "" {
-				at, text = place{where, 1 + len(d.lines[where-1]) - len(strings.TrimLeft(d.lines[where-1], " "))}, hint
+				at, text = position{where, 1 + len(d.lines[where-1]) - len(strings.TrimLeft(d.lines[where-1], " "))}, hint
 			}
 			for i := max(at.line-2, 0); i < min(at.line+1, len(d.lines)); i++ {
 				if before, _, found := strings.Cut(d.lines[i], "："); found {
-					d.errorAt(place{i + 1, 1 + utf8.RuneCountInString(before)}, "a full-width colon (%U); hint: write a colon and a space", '：')
+					d.errorAt(position{i + 1, 1 + utf8.RuneCountInString(before)}, "a full-width colon (%U); hint: write a colon and a space", '：')
 				}
 			}
 		}
@@ -186,17 +186,17 @@ func (d *decoder) syntax(err error) {
 	d.errorAt(at, "not valid YAML: %s", text)
 }
 
-// expansion computes how many nodes a document has after its aliases are expanded.
-type expansion struct {
-	sizes map[*yaml.Node]int
-	open  map[*yaml.Node]bool
-	loop  *yaml.Node // an alias inside the value that it names; nil for none
+// nodeCounter computes how many nodes a document has after its aliases are expanded.
+type nodeCounter struct {
+	sizes    map[*yaml.Node]int
+	visiting map[*yaml.Node]bool
+	loop     *yaml.Node // an alias inside the value that it names; nil for none
 }
 
-// of returns the size of n, or maxNodes + 1 for any larger size.
-func (e *expansion) of(n *yaml.Node) int {
+// countExpanded returns the size of n, or maxNodes + 1 for any larger size.
+func (e *nodeCounter) countExpanded(n *yaml.Node) int {
 	if n.Kind == yaml.AliasNode {
-		if e.open[n.Alias] {
+		if e.visiting[n.Alias] {
 			e.loop = n
 			return 1
 		}
@@ -205,18 +205,18 @@ func (e *expansion) of(n *yaml.Node) int {
 	if size, ok := e.sizes[n]; ok {
 		return size
 	}
-	e.open[n] = true
+	e.visiting[n] = true
 	size := 1
 	for _, c := range n.Content {
-		size = min(size+e.of(c), maxNodes+1)
+		size = min(size+e.countExpanded(c), maxNodes+1)
 	}
-	delete(e.open, n)
+	delete(e.visiting, n)
 	e.sizes[n] = size
 	return size
 }
 
-// resolve follows an alias.
-func resolve(n *yaml.Node) *yaml.Node {
+// resolveAlias follows an alias.
+func resolveAlias(n *yaml.Node) *yaml.Node {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
@@ -240,30 +240,30 @@ func valueOf(entries []entry, key string) *yaml.Node {
 	return nil
 }
 
-// entries returns the entries of a mapping in the file's order, merges (<<) resolved. If a key is given twice, its
+// decodeMapping returns the entries of a mapping in the file's order, merges (<<) resolved. If a key is given twice, its
 // last value counts, as in W&B, and there is a warning. If n is no mapping, ok is false and there is an error that
 // names it as what.
-func (d *decoder) entries(n *yaml.Node, what string) (out []entry, ok bool) {
-	n = resolve(n)
+func (d *decoder) decodeMapping(n *yaml.Node, what string) (out []entry, ok bool) {
+	n = resolveAlias(n)
 	if n.Kind != yaml.MappingNode {
-		d.errorf(n, "%s must be a mapping (key: value), not %s", what, describe(n))
+		d.errorf(n, "%s must be a mapping (key: value), not %s", what, describeNode(n))
 		return nil, false
 	}
 	index := map[string]int{}
 	var merges []*yaml.Node
 	for i := 0; i+1 < len(n.Content); i += 2 {
-		k, v := resolve(n.Content[i]), resolve(n.Content[i+1])
+		k, v := resolveAlias(n.Content[i]), resolveAlias(n.Content[i+1])
 		if k.ShortTag() == "!!merge" {
 			merges = append(merges, v)
 			continue
 		}
-		key, ok := d.keyOf(k)
+		key, ok := d.decodeKey(k)
 		if !ok {
 			continue
 		}
 		e := entry{key: key, at: k, value: v}
 		if j, dup := index[key]; dup {
-			d.warnAs(KindDuplicateKey, k, "%q appears twice, here and on line %d; the value here is used", key, out[j].at.Line)
+			d.warnWithKind(KindDuplicateKey, k, "%q appears twice, here and on line %d; the value here is used", key, out[j].at.Line)
 			out[j] = e
 			continue
 		}
@@ -276,7 +276,7 @@ func (d *decoder) entries(n *yaml.Node, what string) (out []entry, ok bool) {
 			list = m.Content
 		}
 		for _, x := range list {
-			merged, ok := d.entries(x, "the value of <<")
+			merged, ok := d.decodeMapping(x, "the value of <<")
 			if !ok {
 				continue
 			}
@@ -291,39 +291,39 @@ func (d *decoder) entries(n *yaml.Node, what string) (out []entry, ok bool) {
 	return out, true
 }
 
-// keyOf returns a mapping's key as it is written: no and 007 are names there.
-func (d *decoder) keyOf(k *yaml.Node) (string, bool) {
+// valuesKey returns a mapping's key as it is written: no and 007 are names there.
+func (d *decoder) decodeKey(k *yaml.Node) (string, bool) {
 	if k.Kind != yaml.ScalarNode {
-		d.errorf(k, "a key must be a name, not %s", describe(k))
+		d.errorf(k, "a key must be a name, not %s", describeNode(k))
 		return "", false
 	}
 	return strings.ToValidUTF8(k.Value, "\uFFFD"), true
 }
 
-// value returns a node as a canonical parameter value.
-func (d *decoder) value(n *yaml.Node) (any, bool) {
-	n = resolve(n)
+// decodeValue returns a node as a canonical parameter value.
+func (d *decoder) decodeValue(n *yaml.Node) (any, bool) {
+	n = resolveAlias(n)
 	switch n.Kind {
 	case yaml.SequenceNode:
 		out := make([]any, 0, len(n.Content))
 		good := true
 		for _, c := range n.Content {
-			v, ok := d.value(c)
+			v, ok := d.decodeValue(c)
 			good = good && ok
 			out = append(out, v)
 		}
 		return out, good
 	case yaml.MappingNode:
-		entries, good := d.entries(n, "the value")
+		entries, good := d.decodeMapping(n, "the value")
 		out := make(map[string]any, len(entries))
 		for _, e := range entries {
-			v, ok := d.value(e.value)
+			v, ok := d.decodeValue(e.value)
 			good = good && ok
 			out[e.key] = v
 		}
 		return out, good
 	}
-	v, err := scalar(n)
+	v, err := parseScalar(n)
 	if err != nil {
 		d.errorf(n, "%v", err)
 		return nil, false
@@ -331,16 +331,16 @@ func (d *decoder) value(n *yaml.Node) (any, bool) {
 	if !strings.Contains(n.Value, ".") {
 		v = sweeps.Whole(v) // 1e6 is a million, which programs want as an integer
 	}
-	d.retyped(n, v)
+	d.warnOfSurprisingType(n, v)
 	return v, true
 }
 
-// scalar returns a scalar's canonical value. W&B's client drops the quotes of "1e-5", so the quotes do not make it
+// parseScalar returns a scalar's canonical value. W&B's client drops the quotes of "1e-5", so the quotes do not make it
 // text.
-func scalar(n *yaml.Node) (any, error) {
+func parseScalar(n *yaml.Node) (any, error) {
 	quoted := n.Style == yaml.DoubleQuotedStyle || n.Style == yaml.SingleQuotedStyle
 	if n.Style == 0 || (quoted && plainExponent().MatchString(n.Value)) {
-		v, err := plain(n.Value)
+		v, err := parsePlainScalar(n.Value)
 		if err != nil {
 			return nil, err
 		}
@@ -369,16 +369,16 @@ func scalar(n *yaml.Node) (any, error) {
 	}
 }
 
-// describe names what a node is, for messages.
-func describe(n *yaml.Node) string {
-	n = resolve(n)
+// describeNode names what a node is, for messages.
+func describeNode(n *yaml.Node) string {
+	n = resolveAlias(n)
 	switch n.Kind {
 	case yaml.MappingNode:
 		return "a mapping"
 	case yaml.SequenceNode:
 		return "a list"
 	}
-	v, err := scalar(n)
+	v, err := parseScalar(n)
 	if err != nil {
 		return strconv.Quote(n.Value)
 	}
@@ -405,6 +405,6 @@ func shorten(s string) string {
 
 // isNull reports whether a node is null or left empty.
 func isNull(n *yaml.Node) bool {
-	n = resolve(n)
+	n = resolveAlias(n)
 	return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null"
 }

@@ -19,20 +19,20 @@ var (
 	plainNull = lazyregexp.New(`^(?:~|null|Null|NULL|)$`)
 	plainBool = lazyregexp.New(`^(?:(yes|Yes|YES|true|True|TRUE|on|On|ON)|no|No|NO|false|False|FALSE|off|Off|OFF)$`)
 	plainInt  = lazyregexp.New(`^[-+]?(?:0b[01_]+|0[0-7_]+|0|[1-9][0-9_]*|0x[0-9a-fA-F_]+)$`)
-	// plainClock is a number in base 60.
-	plainClock = lazyregexp.New(`^[-+]?(?:[1-9][0-9_]*(?::[0-5]?[0-9])+|[0-9][0-9_]*(?::[0-5]?[0-9])+\.[0-9_]*)$`)
-	plainFloat = lazyregexp.New(`^[-+]?(?:[0-9][0-9_]*\.[0-9_]*|\.[0-9][0-9_]*)(?:[eE][-+]?[0-9]+)?$`)
+	// plainBase60 is a number in base 60.
+	plainBase60 = lazyregexp.New(`^[-+]?(?:[1-9][0-9_]*(?::[0-5]?[0-9])+|[0-9][0-9_]*(?::[0-5]?[0-9])+\.[0-9_]*)$`)
+	plainFloat  = lazyregexp.New(`^[-+]?(?:[0-9][0-9_]*\.[0-9_]*|\.[0-9][0-9_]*)(?:[eE][-+]?[0-9]+)?$`)
 	// plainExponent is a number to W&B's service, and text to PyYAML.
-	plainExponent = lazyregexp.New(`^[-+]?(?:0|[1-9][0-9_]*)[eE]([-+]?)[0-9]+$`)
-	plainNoNumber = lazyregexp.New(`^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$`)
+	plainExponent  = lazyregexp.New(`^[-+]?(?:0|[1-9][0-9_]*)[eE]([-+]?)[0-9]+$`)
+	plainNonFinite = lazyregexp.New(`^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$`)
 )
 
 // commitLength is the length of the shortest hash that git prints. So 1234e56 is taken for a commit, and 1e5 for a
 // number.
 const commitLength = 7
 
-// plain returns the value of a scalar without quotes.
-func plain(text string) (any, error) {
+// parsePlainScalar returns the value of a scalar without quotes.
+func parsePlainScalar(text string) (any, error) {
 	digits := strings.ReplaceAll(text, "_", "")
 	switch {
 	case plainNull().MatchString(text):
@@ -40,10 +40,10 @@ func plain(text string) (any, error) {
 	case plainBool().MatchString(text):
 		return plainBool().FindStringSubmatch(text)[1] != "", nil
 	case plainInt().MatchString(text):
-		return plainInteger(text, digits)
-	case plainClock().MatchString(text):
-		return base60(text, digits)
-	case plainNoNumber().MatchString(text):
+		return parsePlainInteger(text, digits)
+	case plainBase60().MatchString(text):
+		return parseBase60(text, digits)
+	case plainNonFinite().MatchString(text):
 		return strings.ToLower(strings.TrimPrefix(strings.Replace(text, ".", "", 1), "+")), nil
 	case plainFloat().MatchString(text):
 	case plainExponent().MatchString(text):
@@ -60,8 +60,8 @@ func plain(text string) (any, error) {
 	return f, nil
 }
 
-// plainInteger reads an integer: binary after 0b, hexadecimal after 0x, octal after another 0.
-func plainInteger(text, digits string) (any, error) {
+// parsePlainInteger reads an integer: binary after 0b, hexadecimal after 0x, octal after another 0.
+func parsePlainInteger(text, digits string) (any, error) {
 	n, err := strconv.ParseInt(digits, 0, 64)
 	if err == nil {
 		return n, nil
@@ -72,8 +72,8 @@ func plainInteger(text, digits string) (any, error) {
 	return text, nil // 0_ or 0x_: no digit is left
 }
 
-// base60 reads 1:30 as 90.
-func base60(text, digits string) (any, error) {
+// parseBase60 reads 1:30 as 90.
+func parseBase60(text, digits string) (any, error) {
 	whole, fraction, real := strings.Cut(strings.TrimLeft(digits, "+-"), ".")
 	n := int64(0)
 	for part := range strings.SplitSeq(whole, ":") {

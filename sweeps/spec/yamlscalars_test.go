@@ -17,7 +17,7 @@ func TestPlainScalarsArePyYAMLs(t *testing.T) {
 	}
 	for line := range strings.Lines(string(b)) {
 		text, want, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
-		v, err := plain(text)
+		v, err := parsePlainScalar(text)
 		if err != nil {
 			t.Errorf("%s: %v", text, err)
 			continue
@@ -45,12 +45,12 @@ func TestExponents(t *testing.T) {
 		"1e-5": 1e-5, "5e-05": 5e-5, "1E5": 1e5, "3e6": 3e6, "-1e3": -1e3, "1.5e5": 1.5e5, "1000000e-3": 1e3,
 		"1234e56": "1234e56", "12345e6": "12345e6", "0123e45": "0123e45", "12e34567": "12e34567",
 	} {
-		if got, err := plain(text); got != want || err != nil {
+		if got, err := parsePlainScalar(text); got != want || err != nil {
 			t.Errorf("%s is %v (%T), %v; want %v", text, got, got, err, want)
 		}
 	}
 	for _, text := range []string{"1e999", "1.0e+999"} {
-		if got, err := plain(text); err == nil {
+		if got, err := parsePlainScalar(text); err == nil {
 			t.Errorf("%s is %v", text, got)
 		}
 	}

@@ -24,40 +24,40 @@ func Texts(source []byte) (map[string]any, error) {
 	}
 	if err != nil {
 		d.lines = strings.Split(lineEnds.Replace(text), "\n")
-		d.syntax(err)
+		d.reportSyntaxError(err)
 		return nil, d.errs[0]
 	}
 	root := doc.Content[0]
-	x := &expansion{sizes: map[*yaml.Node]int{}, open: map[*yaml.Node]bool{}}
-	if x.of(root) > maxNodes || x.loop != nil {
+	x := &nodeCounter{sizes: map[*yaml.Node]int{}, visiting: map[*yaml.Node]bool{}}
+	if x.countExpanded(root) > maxNodes || x.loop != nil {
 		return nil, fmt.Errorf("the aliases form a cycle")
 	}
-	m, ok := d.texts(root).(map[string]any)
+	m, ok := d.decodeAsStrings(root).(map[string]any)
 	switch {
 	case !ok:
-		return nil, fmt.Errorf("it is %s", describe(root))
+		return nil, fmt.Errorf("it is %s", describeNode(root))
 	case len(d.errs) > 0:
 		return nil, d.errs[0]
-	case len(d.warned) > 0: // a key given twice
-		return nil, d.warned[0]
+	case len(d.warnings) > 0: // a key given twice
+		return nil, d.warnings[0]
 	}
 	return m, nil
 }
 
-func (d *decoder) texts(n *yaml.Node) any {
-	n = resolve(n)
+func (d *decoder) decodeAsStrings(n *yaml.Node) any {
+	n = resolveAlias(n)
 	switch {
 	case n.Kind == yaml.MappingNode:
-		entries, _ := d.entries(n, "a setting")
+		entries, _ := d.decodeMapping(n, "a setting")
 		m := map[string]any{}
 		for _, e := range entries {
-			m[e.key] = d.texts(e.value)
+			m[e.key] = d.decodeAsStrings(e.value)
 		}
 		return m
 	case n.Kind == yaml.SequenceNode:
 		list := make([]any, len(n.Content))
 		for i, c := range n.Content {
-			list[i] = d.texts(c)
+			list[i] = d.decodeAsStrings(c)
 		}
 		return list
 	case isNull(n):

@@ -17,47 +17,47 @@ import (
 // absentTag marks the place of an empty cell in a list that [Expand] made from a table's column.
 const absentTag = "!absent"
 
-// absentIn reports whether a coupled parameter does not exist in a row.
-func (p *param) absentIn(row int) bool {
-	_, found := slices.BinarySearch(p.absent, row)
+// isAbsentInRow reports whether a coupled parameter does not exist in a row.
+func (p *param) isAbsentInRow(row int) bool {
+	_, found := slices.BinarySearch(p.absentRows, row)
 	return found
 }
 
-// coupling is one group of the file's zip.
-type coupling struct {
+// zipGroup is one group of the file's zip.
+type zipGroup struct {
 	at    *yaml.Node
 	names []string
 	nodes []*yaml.Node // of the names
 }
 
-// zip decodes the names of coupled parameters: a list of groups, or one group without a list around it.
-func (d *decoder) zip(n *yaml.Node) (groups []coupling) {
+// decodeZip decodes the names of coupled parameters: a list of groups, or one group without a list around it.
+func (d *decoder) decodeZip(n *yaml.Node) (groups []zipGroup) {
 	const form = "zip must list the parameters that vary together, as in zip: [width, heads] or zip: [[width, heads], [lr, steps]]"
 	if n.Kind != yaml.SequenceNode || len(n.Content) == 0 {
 		d.errorf(n, "%s", form)
 		return nil
 	}
 	lists := n.Content
-	if resolve(lists[0]).Kind == yaml.ScalarNode {
+	if resolveAlias(lists[0]).Kind == yaml.ScalarNode {
 		lists = []*yaml.Node{n}
 	}
 	for _, list := range lists {
-		list = resolve(list)
+		list = resolveAlias(list)
 		if list.Kind != yaml.SequenceNode {
 			d.errorf(list, "%s", form)
 			return nil
 		}
-		g := coupling{at: list}
+		g := zipGroup{at: list}
 		for _, item := range list.Content {
-			name, ok := d.word(resolve(item), "a name in zip")
+			name, ok := d.decodeNonEmptyString(resolveAlias(item), "a name in zip")
 			if !ok {
 				return nil
 			}
-			if d.zipped[name] {
+			if d.zippedNames[name] {
 				d.errorf(item, "zip lists %s twice; hint: list each parameter once", name)
 				return nil
 			}
-			d.zipped[name] = true
+			d.zippedNames[name] = true
 			g.names, g.nodes = append(g.names, name), append(g.nodes, item)
 		}
 		if len(g.names) < 2 {
@@ -69,8 +69,8 @@ func (d *decoder) zip(n *yaml.Node) (groups []coupling) {
 	return groups
 }
 
-// couple makes the parameters of a group follow one hidden parameter.
-func (d *decoder) couple(s *Spec, g coupling) {
+// applyZipGroup makes the parameters of a group follow one hidden parameter.
+func (d *decoder) applyZipGroup(s *Spec, g zipGroup) {
 	space := s.Space
 	var members []*param
 	for i, name := range g.names {
@@ -80,7 +80,7 @@ func (d *decoder) couple(s *Spec, g coupling) {
 			return
 		}
 		if at < 0 {
-			if !d.tried[name] || len(d.errs) == 0 { // otherwise the parameter has an error of its own
+			if !d.declaredNames[name] || len(d.errs) == 0 { // otherwise the parameter has an error of its own
 				d.errorf(g.nodes[i], "zip: there is no parameter %q%s", name, suggest.DidYouMean(name, space.names()))
 			}
 			return
@@ -110,26 +110,26 @@ func (d *decoder) couple(s *Spec, g coupling) {
 		}
 		seen[key] = true
 		for k, p := range members {
-			if p.absentIn(i) {
+			if p.isAbsentInRow(i) {
 				absent[k] = append(absent[k], len(rows[k]))
 			}
 			rows[k] = append(rows[k], row[k])
 		}
 	}
-	hidden := &param{path: []string{strings.Join(g.names, "\x00")}, at: placeOf(g.at), dist: IntUniform, ihi: int64(len(seen)) - 1, kind: kindInt, couples: members}
+	hidden := &param{path: []string{strings.Join(g.names, "\x00")}, at: positionOf(g.at), dist: IntUniform, intHi: int64(len(seen)) - 1, kind: kindInt, zipMembers: members}
 	for k, p := range members {
-		p.dist, p.row = Derived, hidden
-		p.distinct, p.absent = rows[k], absent[k]
-		p.expr = &expression{owner: fmt.Sprintf("parameter %q", p.name()), at: p.at}
+		p.dist, p.zipRow = Derived, hidden
+		p.distinct, p.absentRows = rows[k], absent[k]
+		p.expr = &expression{subject: fmt.Sprintf("parameter %q", p.name()), at: p.at}
 	}
-	first := slices.IndexFunc(space.params, func(p *param) bool { return p.row == hidden })
+	first := slices.IndexFunc(space.params, func(p *param) bool { return p.zipRow == hidden })
 	space.params = slices.Insert(space.params, first, hidden)
 }
 
-// rowOf returns the row of a hidden parameter that has a trial's values; false if no row has them.
-func (p *param) rowOf(trial sweeps.Params) (float64, bool) {
-	for row := range p.ihi + 1 {
-		if !slices.ContainsFunc(p.couples, func(q *param) bool {
+// findZipRow returns the row of a hidden parameter that has a trial's values; false if no row has them.
+func (p *param) findZipRow(trial sweeps.Params) (float64, bool) {
+	for row := range p.intHi + 1 {
+		if !slices.ContainsFunc(p.zipMembers, func(q *param) bool {
 			v, _ := trial.Get(q.name())
 			return string(sweeps.AppendPoint(nil, v)) != string(sweeps.AppendPoint(nil, q.distinct[row]))
 		}) {

@@ -21,8 +21,8 @@ method: `
 		var rows []*sweeps.Trial
 		if p.spec.Method.Searches() {
 			rows = propose(t, p, 6, func(sweeps.Params) float64 { return 1 })
-			if axes, space := p.spec.Space.axes(); len(p.history(axes, space, rows, -1).Finished) != 6 {
-				t.Errorf("%s learns from %d of 6 results", method, len(p.history(axes, space, rows, -1).Finished))
+			if axes, space := p.spec.Space.searchAxes(); len(p.searchHistory(axes, space, rows, -1).Finished) != 6 {
+				t.Errorf("%s learns from %d of 6 results", method, len(p.searchHistory(axes, space, rows, -1).Finished))
 			}
 		} else {
 			for i := range p.Size() {
