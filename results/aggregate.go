@@ -145,10 +145,14 @@ func (g *grouping) even(q query, s *Selection, agg *aggregator) error {
 	}
 	for _, name := range s.Fields.Varying() {
 		f, err := s.Fields.lookup(spell(nsParams, name))
-		if err != nil || isSeed(name) && slices.ContainsFunc(g.by, func(by field) bool { return by.key == f.key }) {
+		if err != nil {
 			return err
 		}
-		if !isSeed(name) && !slices.ContainsFunc(g.by, func(by field) bool { return by.key == f.key }) {
+		isGroupKey := slices.ContainsFunc(g.by, func(by field) bool { return by.key == f.key })
+		if isSeed(name) && isGroupKey {
+			return nil
+		}
+		if !isSeed(name) && !isGroupKey {
 			settings.by = append(settings.by, f)
 		}
 	}
@@ -220,7 +224,8 @@ func (a *aggregator) open(c *cells) {
 	groups := 1
 	for _, f := range a.by {
 		o := c.find(f.key)
-		if f.key.Name == "" || o.column != nil && !o.column.Coded() || groups*(len(o.dict)+1) > mostCodes {
+		lacksCodes := o.column != nil && !o.column.Coded()
+		if f.key.Name == "" || lacksCodes || groups*(len(o.dict)+1) > mostCodes {
 			b.codes, groups = b.codes[:0], 0
 			break
 		}

@@ -291,7 +291,7 @@ func literal(n ast.Node) (any, bool) {
 		return items, true
 	case *ast.UnaryNode:
 		v, ok := literal(n.Node)
-		if !ok || n.Operator != "-" && n.Operator != "+" {
+		if !ok || (n.Operator != "-" && n.Operator != "+") {
 			return nil, false
 		}
 		switch x := v.(type) {

@@ -15,7 +15,7 @@ func (f *Fields) expression(text string) (field, error) {
 		return named, unknownName
 	}
 	tree, err := parse(text)
-	if err != nil || isName(tree.Node) && !strings.HasPrefix(text, "(") {
+	if err != nil || (isName(tree.Node) && !strings.HasPrefix(text, "(")) {
 		return field{}, unknownName
 	}
 	c := &compiler{source: text, fields: f, column: true}

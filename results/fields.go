@@ -163,7 +163,7 @@ func (f *Fields) observeMetric(h columns.Head) {
 	f.metrics.add(h.Name)
 	value, same := h.Constant()
 	first, known := f.values[h.Name]
-	if !same || known && value != first.bits {
+	if !same || (known && value != first.bits) {
 		f.worth.add(h.Name)
 		return
 	}

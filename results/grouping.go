@@ -81,7 +81,8 @@ func notAnAggregate(text string, fields Fields) error {
 	valid := func(candidate string) bool {
 		function, rest, _ := strings.Cut(candidate, "(")
 		f, err := fields.lookup(strings.TrimSuffix(rest, ")"))
-		return candidate == "count()" || aggregates[function] != nil && strings.HasSuffix(rest, ")") && err == nil && f.kind.comparable(float)
+		aggregatesNumbers := aggregates[function] != nil && strings.HasSuffix(rest, ")") && err == nil && f.kind.comparable(float)
+		return candidate == "count()" || aggregatesNumbers
 	}
 	first, rest, _ := strings.Cut(text, " ")
 	example := exampleMetric(fields)
@@ -106,7 +107,8 @@ func (g *grouping) aggregate(text string, fields Fields) (aggregate, error) {
 	function, rest, call := strings.Cut(text, "(")
 	of, closed := strings.CutSuffix(strings.TrimSpace(rest), ")")
 	function, of = strings.TrimSpace(function), strings.TrimSpace(of)
-	if !call || !closed || strings.Count(of, ")") > 0 && strings.Index(of, ")") < strings.Index(of+"(", "(") && !strings.Contains(of, `"`) {
+	closesEarly := strings.Count(of, ")") > 0 && strings.Index(of, ")") < strings.Index(of+"(", "(") && !strings.Contains(of, `"`)
+	if !call || !closed || closesEarly {
 		return aggregate{}, notAnAggregate(text, fields)
 	}
 	if aggregates[function] == nil {

@@ -72,7 +72,7 @@ func PlainMarkdown(s string) string {
 				b.WriteByte('\\')
 			}
 		case '&':
-			if word(i+1) || i+1 < len(runes) && runes[i+1] == '#' {
+			if word(i+1) || (i+1 < len(runes) && runes[i+1] == '#') {
 				b.WriteByte('\\')
 			}
 		}

@@ -138,7 +138,8 @@ func uncertain(means, around []float64, digits int) (texts, halves []string) {
 		}
 	}
 	places := decimals(values)
-	if slices.Sort(known); len(known) > 0 { // the widest interval has two digits, and the median one keeps a digit of the means
+	slices.Sort(known)
+	if len(known) > 0 { // the widest interval has two digits, and the median one keeps a digit of the means
 		widest, _ := Decimals(known[len(known)-1])
 		typical, _ := Decimals(known[(len(known)-1)/2])
 		most := min(typical-1, places)

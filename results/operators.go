@@ -240,7 +240,8 @@ const timeLayout = "2006-01-02T15:04:05.000Z"
 // moment reads a text that is compared with a time, such as "2026-12-20 12:00". Any other node stays as it is.
 func (c *compiler) moment(column, other node, with ast.Node) node {
 	word, is := with.(*ast.StringNode)
-	if !is || column.name != columns.Started && column.name != columns.Ended {
+	isTime := column.name == columns.Started || column.name == columns.Ended
+	if !is || !isTime {
 		return other
 	}
 	if t, is := sweeps.ParseTime(word.Value, "2006-01-02T15:04", "2006-01-02T15", "2006-01", "2006"); is {
@@ -373,7 +374,7 @@ func (c *compiler) inRange(rng *ast.BinaryNode, left node) (node, error) {
 		}
 		below, ok1 := compare(lo, x)
 		above, ok2 := compare(x, hi)
-		whole := x.kind == integer || x.kind == float && x.float() == math.Trunc(x.float())
+		whole := x.kind == integer || (x.kind == float && x.float() == math.Trunc(x.float()))
 		return boolValue(ok1 && ok2 && whole && below <= 0 && above <= 0)
 	}}, nil
 }

@@ -68,8 +68,10 @@ func (c *compiler) repair() (fixed, why string) {
 	}
 	apply("strings are quoted", replaceOutsideStrings(fixed, bareOperand(), func(m []string) string {
 		left, err := c.resolve(strings.Split(m[1], "."))
-		if _, unknownName := c.resolve(strings.Split(m[3], ".")); err != nil || left.kind != text && left.kind != unknown || unknownName == nil ||
-			m[3] == "true" || m[3] == "false" || isNil(&ast.IdentifierNode{Value: m[3]}) || m[3] == "nil" {
+		mayBeString := err == nil && (left.kind == text || left.kind == unknown)
+		_, unknownName := c.resolve(strings.Split(m[3], "."))
+		isKeyword := m[3] == "true" || m[3] == "false" || m[3] == "nil" || isNil(&ast.IdentifierNode{Value: m[3]})
+		if !mayBeString || unknownName == nil || isKeyword {
 			return m[0]
 		}
 		return fmt.Sprintf("%s%s%q", m[1], m[2], m[3])

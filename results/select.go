@@ -400,7 +400,8 @@ func (s *Selection) eachOf(picks []columns.Place, fn func(at int, c Cursor)) err
 		if i == 0 || p.Batch != picks[order[i-1]].Batch {
 			c.move(s.sources[p.Batch], s.batches[p.Batch])
 		}
-		if fn(int(at), c.at(int(p.Row))); c.err != nil {
+		fn(int(at), c.at(int(p.Row)))
+		if c.err != nil {
 			break
 		}
 	}

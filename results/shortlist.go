@@ -35,7 +35,8 @@ func (d *Dataset) Shortlist(include []int64) ([]Row, error) {
 func (d *Dataset) shortlist(include []int64) (*Selection, error) {
 	file, unique := d.sweep.File, d.hasUniqueConfigurations()
 	severalGoals := len(file.Objectives()) > 1
-	if d.Trials() <= fewTrials || file.Budget != nil || file.Settle != nil || severalGoals && !unique {
+	needsFrontOfMeans := severalGoals && !unique
+	if d.Trials() <= fewTrials || file.Budget != nil || file.Settle != nil || needsFrontOfMeans {
 		return d.Where("")
 	}
 	chosen := setOf(include)
@@ -201,7 +202,10 @@ func chooseLeaders(tallies []tally, criterion int) {
 	for i := range tallies {
 		t := &tallies[i]
 		list := leaders[t.league]
-		if t.counts[criterion] == 0 || len(list) == shortlisted && compare(t, list[shortlisted-1]) >= 0 {
+		if t.counts[criterion] == 0 {
+			continue
+		}
+		if len(list) == shortlisted && compare(t, list[shortlisted-1]) >= 0 {
 			continue
 		}
 		at := sort.Search(len(list), func(i int) bool { return compare(t, list[i]) < 0 })

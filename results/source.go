@@ -88,7 +88,9 @@ func GoalsOf(files ...*spec.Spec) map[string]sweeps.Goal {
 	goals, disputed := map[string]sweeps.Goal{}, map[string]bool{}
 	for _, file := range files {
 		for _, o := range file.Objectives() {
-			disputed[o.Name] = disputed[o.Name] || goals[o.Name] != "" && goals[o.Name] != o.Goal
+			if goals[o.Name] != "" && goals[o.Name] != o.Goal {
+				disputed[o.Name] = true
+			}
 			goals[o.Name] = o.Goal
 		}
 	}

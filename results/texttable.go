@@ -53,7 +53,8 @@ func WriteTextTable(w io.Writer, format Format, columns []TextColumn, note strin
 			if c.Bold != nil && c.Bold[row] {
 				cell = fmt.Sprintf(m.bold, cell)
 			}
-			switch cell = fmt.Sprintf(m.number, cell); {
+			cell = fmt.Sprintf(m.number, cell)
+			switch {
 			case c.Marks == nil || c.Marks[row] == "":
 			case format == LaTeX:
 				cell += `\textsuperscript{` + latexMarks.Replace(c.Marks[row]) + "}"

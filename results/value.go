@@ -47,7 +47,8 @@ func (k kind) number() bool { return k == integer || k == float }
 // comparable reports whether values of the two kinds may be comparable. Unknown and missing kinds may be
 // comparable with all others.
 func (k kind) comparable(l kind) bool {
-	return k == l || k == unknown || l == unknown || k == missing || l == missing || k.number() && l.number()
+	matchesAnyKind := k == unknown || l == unknown || k == missing || l == missing
+	return k == l || matchesAnyKind || (k.number() && l.number())
 }
 
 // value is a parameter, a metric or an intermediate result of a filter. It is a struct
@@ -193,7 +194,7 @@ func equal(a, b value) bool {
 		return true
 	}
 	order, ok := compare(a, b)
-	return ok && order == 0 || near(a, b)
+	return (ok && order == 0) || near(a, b)
 }
 
 // near reports whether two numbers differ only by errors of rounding. Integers have none.

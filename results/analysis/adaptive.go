@@ -93,10 +93,7 @@ func (c *Conclusion) scale(name string, values []any) func(any) float64 {
 		}
 	}
 	transform := func(x float64) float64 { return x }
-	if low > 0 && slices.ContainsFunc(c.file.Space.Parameters(), func(p spec.ParameterInfo) bool {
-		return p.Name == name && (strings.Contains(string(p.Distribution), "log") || p.Distribution == spec.Categorical && high >= 10*low ||
-			c.file.Trainer == spec.Imported && high >= 100*low)
-	}) || low > 0 && c.definedByTrials(name) && high >= 100*low {
+	if low > 0 && c.isLogScaled(name, low, high) {
 		transform = math.Log
 	} else if c.Adaptive && slices.ContainsFunc(c.file.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.Name == name && p.Distribution == spec.Uniform }) {
 		transform, _ = (&search.Dimension{Low: low, High: high}).Scale() // a search treats a wide plain range as logarithmic
@@ -108,6 +105,19 @@ func (c *Conclusion) scale(name string, values []any) func(any) float64 {
 		}
 		return (transform(x) - transform(low)) / (transform(high) - transform(low))
 	}
+}
+
+// isLogScaled reports whether a parameter with a positive range was probably sampled on a logarithmic scale.
+func (c *Conclusion) isLogScaled(name string, low, high float64) bool {
+	spansTwoDecades := high >= 100*low
+	if c.definedByTrials(name) {
+		return spansTwoDecades
+	}
+	return slices.ContainsFunc(c.file.Space.Parameters(), func(p spec.ParameterInfo) bool {
+		isWideList := p.Distribution == spec.Categorical && high >= 10*low
+		isWideImport := c.file.Trainer == spec.Imported && spansTwoDecades
+		return p.Name == name && (strings.Contains(string(p.Distribution), "log") || isWideList || isWideImport)
+	})
 }
 
 // definedByTrials reports whether a parameter's range is missing from the sweep file, because the sweep is define-by-run.

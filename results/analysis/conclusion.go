@@ -224,7 +224,8 @@ const maxCurves = 4000
 // Early returns the value by which all trials can be compared if some were stopped early: acc.at(3), for the last step that all reached.
 // It is empty if there is none, if nothing needs it, or if so many curves would take long to read.
 func (c *Conclusion) Early() string {
-	if c.ranking.commonStep == 0 || c.Goal == "" || c.Adaptive && c.file.EarlyStop == nil || c.Trials > maxCurves {
+	searchesWithoutPruner := c.Adaptive && c.file.EarlyStop == nil
+	if c.ranking.commonStep == 0 || c.Goal == "" || searchesWithoutPruner || c.Trials > maxCurves {
 		return ""
 	}
 	return fmt.Sprintf("%s.at(%d)", c.Metric, c.ranking.commonStep)
@@ -236,7 +237,8 @@ func (c *Conclusion) Common() int64 { return c.ranking.commonStep }
 // Compare estimates the effects again, from the values of [Conclusion.Early] by trial. The complete trials alone would not show why
 // the others were stopped. It also checks whether these values predict the final ranks.
 func (c *Conclusion) Compare(values map[int64]float64) {
-	if c.checkStoppedRanks(values); c.Adaptive {
+	c.checkStoppedRanks(values)
+	if c.Adaptive {
 		return
 	}
 	for _, part := range c.Each() {

@@ -146,7 +146,9 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 			s.Failed++
 			s.failure = r.Error
 		case r.Stopped() && !p.allStopped:
-			s.Stopped, s.survivors, stopped[s] = s.Stopped+1, true, append(stopped[s], r)
+			s.Stopped++
+			s.survivors = true
+			stopped[s] = append(stopped[s], r)
 		default:
 			if r.Stopped() {
 				s.Stopped++
@@ -198,7 +200,9 @@ func (p *partRanking) include(s *Configuration, r *results.Row, seeds map[string
 	if _, known := seeds[seed]; !known {
 		seeds[seed] = len(seeds)
 	}
-	s.values, s.seeds, s.Count = append(s.values, v), append(s.seeds, seeds[seed]), s.Count+1
+	s.values = append(s.values, v)
+	s.seeds = append(s.seeds, seeds[seed])
+	s.Count++
 	s.inMean = append(s.inMean, r.Index)
 	last := p.lastValue(r, v)
 	p.peaks, s.last = p.peaks || last != v, s.last+last
@@ -297,7 +301,10 @@ func (s *Configuration) finish() {
 	slices.Sort(s.Trials) // rows may be in any order
 	s.orderTrials()
 	mean, _, _ := results.Interval(s.values)
-	s.Mean, s.CI, s.Behind, s.BehindCI = NullFloat(mean), NullFloat(math.NaN()), NullFloat(math.NaN()), NullFloat(math.NaN())
+	s.Mean = NullFloat(mean)
+	s.CI = NullFloat(math.NaN())
+	s.Behind = NullFloat(math.NaN())
+	s.BehindCI = NullFloat(math.NaN())
 	s.last /= float64(len(s.values))
 	s.Time /= time.Duration(max(s.Count, 1))
 	for name, values := range s.goals {
@@ -429,7 +436,7 @@ func (s *Configuration) interval(among int) NullFloat {
 	switch {
 	case s.survivors:
 		return NullFloat(math.NaN())
-	case s.noise.identical() || len(s.parts) > 0 && s.parts[0].noise.identical():
+	case s.noise.identical() || (len(s.parts) > 0 && s.parts[0].noise.identical()):
 		return 0
 	}
 	return NullFloat(sum(term{s, 1}).Half(among))

@@ -112,7 +112,9 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Con
 	for a := range f.Labels {
 		for b := range a {
 			if d := f.Difference(a, b); d.significant(comparisons) && math.Abs(d.Value) > math.Abs(largest.Value) {
-				largest, better, worse = d, a, b
+				largest = d
+				better = a
+				worse = b
 				if c.Goal.Cost(d.Value) > 0 {
 					better, worse = b, a
 				}
@@ -126,6 +128,7 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Con
 			return x != nil && y != nil && c.Goal.Better(float64(y.Mean), float64(x.Mean)) && gap(x, y).significant(among*len(f.pairs))
 		})
 	}
+	orderReverses := func(a, b int) bool { return loses(a, b, comparisons) && loses(b, a, 1) }
 	if better < 0 {
 		e.same = f.Paired() && !slices.ContainsFunc(f.pairs, func(row []*Configuration) bool {
 			row = slices.DeleteFunc(slices.Clone(row), func(s *Configuration) bool { return s == nil })
@@ -133,7 +136,7 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Con
 		})
 		for a := range f.Labels {
 			for b := range a {
-				e.Interacts = e.Interacts || loses(a, b, comparisons) && loses(b, a, 1) || loses(b, a, comparisons) && loses(a, b, 1)
+				e.Interacts = e.Interacts || orderReverses(a, b) || orderReverses(b, a)
 			}
 		}
 		return
@@ -151,7 +154,7 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Con
 		tuned, candidates := f.Tuned(level, better)
 		ahead := tuned.B.Over == 0 && c.Goal.Cost(tuned.Value) < 0 && tuned.significant(candidates)
 		e.Interacts = e.Interacts || ahead
-		if ahead || level == worse && e.violating == 0 {
+		if ahead || (level == worse && e.violating == 0) {
 			e.winner = labelOf(v)
 		}
 	}

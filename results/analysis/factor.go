@@ -129,7 +129,9 @@ func (f *Factor) join(sorted []any) {
 			to, _ = slices.BinarySearchFunc(distinct, numbers[part*len(numbers)/parts], results.CompareValues)
 		}
 		if from < to {
-			f.Low, f.high, from = append(f.Low, distinct[from]), append(f.high, distinct[to-1]), to
+			f.Low = append(f.Low, distinct[from])
+			f.high = append(f.high, distinct[to-1])
+			from = to
 		}
 	}
 	f.Low, f.high = append(f.Low, distinct[from:]...), append(f.high, distinct[from:]...)

@@ -41,14 +41,15 @@ func (c *Conclusion) By(names []string) *Conclusion {
 		}
 		for _, s := range list {
 			group.join(s, s.Count > 0 && counts(s))
-			repeated = repeated || s.Count > 0 && s.noise.freedom > 0
+			repeated = repeated || (s.Count > 0 && s.noise.freedom > 0)
 		}
 		g.Configurations, single = append(g.Configurations, group), single && len(group.parts) < 2
 	}
 	// If the groups have the same configurations, only their seeds are random. Otherwise the configurations are a sample, too.
 	sampled := !single && !((paired || c.grid) && repeated)
 	for _, group := range g.Configurations {
-		if group.finish(); len(group.parts) == 1 && !sampled {
+		group.finish()
+		if len(group.parts) == 1 && !sampled {
 			group.values = group.parts[0].values
 		}
 		if sampled {
@@ -79,7 +80,9 @@ func (c *Conclusion) By(names []string) *Conclusion {
 			comparisons = len(list) * (len(list) - 1) / 2
 		}
 		compare(list, c.Goal, comparisons, 0)
-		onlyAtBest = onlyAtBest || c.peaks && slices.ContainsFunc(list[1:], func(s *Configuration) bool { return !s.Rival && gap(s, list[0]).onlyAtBest() })
+		if c.peaks && !onlyAtBest {
+			onlyAtBest = slices.ContainsFunc(list[1:], func(s *Configuration) bool { return !s.Rival && gap(s, list[0]).onlyAtBest() })
+		}
 	}
 	if onlyAtBest {
 		notes = append(notes, "the groups differ in the best values of their trials, but much less in the last values")
@@ -92,7 +95,8 @@ func (c *Conclusion) By(names []string) *Conclusion {
 // other parameters. Outside a grid, these must cover half of the configurations, because a random sample is fair as it is.
 func (c *Conclusion) match(groups [][]*Configuration, others []string) (counts func(*Configuration) bool, paired bool) {
 	all := func(*Configuration) bool { return true }
-	found, compared, total := map[string]int{}, 0, 0 // found has the number of groups with each combination
+	found := map[string]int{} // the number of groups with each combination
+	compared, total := 0, 0
 	for _, list := range groups {
 		list = withResult(list)
 		for _, s := range list {

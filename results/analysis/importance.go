@@ -83,7 +83,7 @@ func shortTrials(metric string, roles roles, rows []results.Row) (short int, com
 	rows = slices.DeleteFunc(slices.Clone(roles.latest(rows)), func(r results.Row) bool {
 		_, last := r.Metrics[metric]
 		_, best := r.Best[metric]
-		return r.State != sweeps.TrialFinished || !last && !best
+		return r.State != sweeps.TrialFinished || (!last && !best)
 	})
 	longest := 0.0
 	for i := range rows {
@@ -233,7 +233,8 @@ func standardized(trials []costly) []float64 {
 			sorted = append(sorted, t.cost)
 		}
 	}
-	if slices.Sort(sorted); len(sorted) == 0 {
+	slices.Sort(sorted)
+	if len(sorted) == 0 {
 		return make([]float64, len(y))
 	}
 	last := len(sorted) - 1
@@ -309,7 +310,7 @@ func contenders(metric string, file *spec.Spec, rows []results.Row) (trials []co
 			}
 		case ok:
 			trials = append(trials, costly{row: r, cost: goal.Cost(value)})
-		case r.Class == sweeps.ClassDiverged || reported && r.State == sweeps.TrialFinished:
+		case r.Class == sweeps.ClassDiverged || (reported && r.State == sweeps.TrialFinished):
 			trials = append(trials, costly{row: r, cost: math.Inf(1)})
 		}
 	}

@@ -255,7 +255,8 @@ func (c *Conclusion) findEdges() (found []edge) {
 			end, distance = "lower", position
 		}
 		// Zero is a natural bound, as for dropout. With seeds, an effect must be significant to matter.
-		if !(distance(best) <= 0.4) || x == 0 || !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(c.Unclear, name) {
+		isInsignificant := !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(c.Unclear, name)
+		if !(distance(best) <= 0.4) || x == 0 || isInsignificant {
 			continue
 		}
 		if end == "upper" && c.isLength(name, c.compared[0]) && c.lastValues() != "" {
@@ -283,7 +284,7 @@ func (c *Conclusion) nearBound(name string, value any, end string, margin float6
 		return true
 	}
 	at := c.scale(name, []any{low, high})(value)
-	return end == "upper" && at >= 1-margin || end == "lower" && at <= margin
+	return (end == "upper" && at >= 1-margin) || (end == "lower" && at <= margin)
 }
 
 // improvesToward reports whether the three best distinct values of a parameter lead to an end of its range: the three outermost in
@@ -335,7 +336,13 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 		}
 		best = append(best, outermost)
 	}
-	return len(best) == enough && (len(all) > 2 && len(all) <= few && slices.Equal(best, all[:enough]) || len(all) > few && slices.Max(best) <= near)
+	if len(best) != enough {
+		return false
+	}
+	if len(all) > few {
+		return slices.Max(best) <= near
+	}
+	return len(all) > 2 && slices.Equal(best, all[:enough])
 }
 
 func (c *Conclusion) edges() string {

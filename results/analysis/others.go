@@ -65,7 +65,8 @@ func (c *Conclusion) AddOthers(read func(trials []int64, visit func(trial int64,
 		return err
 	}
 	for i, part := range c.Each() {
-		if part.listOthers(); c.Table != nil {
+		part.listOthers()
+		if c.Table != nil {
 			c.Table.Rows[i].Others = part.Others
 		}
 	}
@@ -287,13 +288,20 @@ func TableOf(metric string, goal sweeps.Goal, names []string, summaries []*Concl
 			row := PartRow{For: "sweep " + names[i], Label: "sweep=" + names[i], Method: names[i], Values: sweeps.Params{"sweep": names[i]}, Others: c.Others}
 			if len(c.reported.trials) > 0 {
 				s := c.Configurations[0]
-				row.Configuration, row.Params, row.BestTrial, row.tuned, row.Fresh = c.name(s), s.Params, s.BestTrial, c.Names, c.ranking.freshRuns() != nil
+				row.Configuration = c.name(s)
+				row.Params = s.Params
+				row.BestTrial = s.BestTrial
+				row.tuned = c.Names
+				row.Fresh = c.ranking.freshRuns() != nil
 				row.Configurations = count(c.Tried(), func(tried Tried) bool { return tried.feasible })
 			}
 			t.Rows = append(t.Rows, row)
 		}
 	}
-	t.metric, t.unit, t.other, t.Caption = first.namer.called(metric), first.namer.labels[metric].Unit, true, othersCaption(winners, first.namer.called(metric))
+	t.metric = first.namer.called(metric)
+	t.unit = first.namer.labels[metric].Unit
+	t.other = true
+	t.Caption = othersCaption(winners, first.namer.called(metric))
 	var measured []measuredRow
 	for i, w := range winners {
 		r := &t.Rows[i]
@@ -317,7 +325,9 @@ func TableOf(metric string, goal sweeps.Goal, names []string, summaries []*Concl
 		if lost := w.Configurations[0].Lost(); lost != "" {
 			r.Notes = append(r.Notes, lost)
 		}
-		r.Mean, r.CI, r.Verdict = NullFloat(e.Value), NullFloat(e.Half(1)), ""
+		r.Mean = NullFloat(e.Value)
+		r.CI = NullFloat(e.Half(1))
+		r.Verdict = ""
 		measured = append(measured, measuredRow{r, e})
 	}
 	if measured == nil {

@@ -159,7 +159,7 @@ func abridged(items []string) string {
 // MainEffects returns the sentences about effects, unless there are parts and so many sentences that they would bury the table.
 func (c *Conclusion) MainEffects() []string {
 	const most = 4
-	if told := c.Told(); c.Table == nil || len(told) <= most && c.Compared() == nil {
+	if told := c.Told(); c.Table == nil || (len(told) <= most && c.Compared() == nil) {
 		return told
 	}
 	return nil

@@ -32,7 +32,7 @@ var (
 
 // leads reports whether a paper would print the row in bold: it is the best, or its known interval includes the best.
 func (r *PartRow) leads() bool {
-	return r.Verdict == PartBest || r.Verdict == PartUndecided && isFinite(float64(r.DifferenceCI))
+	return r.Verdict == PartBest || (r.Verdict == PartUndecided && isFinite(float64(r.DifferenceCI)))
 }
 
 // marks returns the marks of a row's cell in a matrix. With bold type, the verdict needs none.
@@ -130,7 +130,9 @@ func (t *PartsTable) matrix(bold bool) []results.TextColumn {
 			leads := false
 			at := slices.IndexFunc(rows, func(r PartRow) bool { return key(r) == key(method[0]) })
 			if at >= 0 && isFinite(float64(rows[at].Mean)) && rows[at].Verdict != PartInfeasible {
-				cell, marks, leads = means[at], rows[at].marks(bold), rows[at].leads()
+				cell = means[at]
+				marks = rows[at].marks(bold)
+				leads = rows[at].leads()
 			}
 			column.Cells = append(column.Cells, cell)
 			column.Marks = append(column.Marks, marks)

@@ -231,7 +231,8 @@ func (c *Conclusion) tableSentences() (said []string) {
 // leaders returns the best compared value of a problem, and those that tie with it. With one seed, only equal results are ties.
 func (c *Conclusion) leaders(rows []PartRow) (methods []string) {
 	for _, r := range rows {
-		if r.Verdict == PartBest || r.Verdict == PartUndecided && (c.repeated() || r.Difference == 0) {
+		tiesWithBest := r.Verdict == PartUndecided && (c.repeated() || r.Difference == 0)
+		if r.Verdict == PartBest || tiesWithBest {
 			methods = append(methods, r.Method)
 		}
 	}

@@ -34,7 +34,8 @@ func rolesOf(file *spec.Spec, rows []results.Row, tuned ...string) (r roles) {
 	}
 	for _, name := range names {
 		role := file.RoleOf(name)
-		if role.Role == spec.Tune || slices.Contains(tuned, name) || role.Follows != "" && slices.Contains(tuned, role.Follows) {
+		followsTuned := role.Follows != "" && slices.Contains(tuned, role.Follows)
+		if role.Role == spec.Tune || slices.Contains(tuned, name) || followsTuned {
 			continue
 		}
 		if name != results.SeedParam || role.Role != spec.Average {

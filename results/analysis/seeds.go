@@ -147,7 +147,9 @@ func (e *entrant) add(row *results.Row, seed string, phase spec.Phase, metric st
 	s.mean += (v - s.mean) / float64(len(s.rows))
 	s.pending = s.pending || !row.State.Terminal()
 	s.interrupted = s.interrupted || row.State == sweeps.TrialCancelled
-	s.diverged = s.diverged || row.State != sweeps.TrialCancelled && row.Completion(metric) == sweeps.CompletionDiverged
+	if row.State != sweeps.TrialCancelled && row.Completion(metric) == sweeps.CompletionDiverged {
+		s.diverged = true
+	}
 }
 
 // in returns the entrant's seeds of some phases.

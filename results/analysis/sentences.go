@@ -18,7 +18,9 @@ import (
 func (c *Conclusion) say() {
 	c.Settle = c.settlement()
 	said := c.sentences()
-	c.lead, c.remarks, c.Notes = said[0], said[1:], c.notes()
+	c.lead = said[0]
+	c.remarks = said[1:]
+	c.Notes = c.notes()
 	own := slices.Clone(c.Notes)
 	c.Notes = append(c.Notes, c.partNotes()...)
 	c.Moving = c.convergenceWarning()

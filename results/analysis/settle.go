@@ -222,7 +222,9 @@ func (r *race) rank(field []*entrant, phases ...spec.Phase) (ranked []*entrant) 
 				s.Trials = append(s.Trials, row.Index)
 				switch {
 				case complete:
-					s.Count, s.Time, s.last = s.Count+1, s.Time+row.Duration, s.last+row.Metrics[objective.Name]/float64(len(run.rows))
+					s.Count++
+					s.Time += row.Duration
+					s.last += row.Metrics[objective.Name] / float64(len(run.rows))
 				case row.Completion(objective.Name) == sweeps.CompletionDiverged:
 					s.Diverged++
 				case row.State == sweeps.TrialFailed:
@@ -281,7 +283,7 @@ func (r *race) obstacle() obstacle {
 	for _, e := range r.all {
 		added := e.in(spec.Race, spec.Fresh)
 		failed += count(added, func(s *seedRun) bool { return s.lost() && !s.diverged })
-		worked += count(added, func(s *seedRun) bool { return !s.lost() && !s.interrupted || s.diverged })
+		worked += count(added, func(s *seedRun) bool { return (!s.lost() && !s.interrupted) || s.diverged })
 	}
 	if failed >= 2 && worked == 0 {
 		return addedSeedsFail

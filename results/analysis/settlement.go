@@ -51,7 +51,8 @@ func (c *Conclusion) settlement() *Settlement {
 	}
 	out.Seeds = r.seedsOf(leader)
 	seeds := plural.Count(out.Seeds, "seed")
-	if len(r.next) > 0 && r.next[0].Phase == spec.Race || r.racing() {
+	needsAnotherRound := len(r.next) > 0 && r.next[0].Phase == spec.Race
+	if needsAnotherRound || r.racing() {
 		out.Text = fmt.Sprintf("Not settled yet: it leads after %s.", seeds)
 		return out
 	}

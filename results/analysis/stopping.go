@@ -197,7 +197,11 @@ func misleading(list []ranked, when, fix string) string {
 	ahead := count(list, func(r ranked) bool { return r.early < winner.early })
 	chance := 1.64 * math.Sqrt(2*(2*n+5)/(9*n*(n-1))) // the one-sided 5% bound of Kendall's τ for unrelated ranks
 	overtook := winner.final < complete[len(complete)-1].final && winner.early > slices.Min(early)
-	if !overtook || 2*ahead < len(list) && search.Concordance(early) > -chance {
+	if !overtook {
+		return ""
+	}
+	wasInBetterHalf := 2*ahead < len(list)
+	if wasInBetterHalf && search.Concordance(early) > -chance {
 		return ""
 	}
 	return fmt.Sprintf("Early ranks do not predict final ranks: trial %d ranked %d of %d at %s, but is the best at the end. Better configurations may have been stopped; %s.",

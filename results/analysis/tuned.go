@@ -47,7 +47,9 @@ func (c *Conclusion) ofSeeds(runs []*seedRun, numbers map[string]int) *Configura
 		if _, known := numbers[run.key]; !known {
 			numbers[run.key] = len(numbers)
 		}
-		s.values, s.seeds, s.Count = append(s.values, run.mean), append(s.seeds, numbers[run.key]), s.Count+len(run.rows)
+		s.values = append(s.values, run.mean)
+		s.seeds = append(s.seeds, numbers[run.key])
+		s.Count += len(run.rows)
 		for _, row := range run.rows {
 			s.last += row.Metrics[c.Metric] / float64(len(run.rows))
 		}
@@ -88,7 +90,9 @@ func measureTuned(parts []*Conclusion) {
 	// Selection biases the mean of the race's seeds, but hardly their spread. So they help three fresh seeds to measure the noise.
 	fitNoise(all, len(numbers))
 	for i, s := range fresh {
-		s.noise, s.squares, s.freedom = all[i].noise, all[i].squares, all[i].freedom
+		s.noise = all[i].noise
+		s.squares = all[i].squares
+		s.freedom = all[i].freedom
 	}
 }
 
@@ -156,7 +160,9 @@ func (c *Conclusion) compareParts() {
 			best.tuned.verdict = PartBest
 			for _, part := range rivals[1:] {
 				e, t := tunedSum(weighted{part, 1}, weighted{best, -1}), &part.tuned
-				t.difference, t.differenceHalf, t.verdict = e.Value, e.Half(TunedComparisons(len(rivals))), PartUndecided
+				t.difference = e.Value
+				t.differenceHalf = e.Half(TunedComparisons(len(rivals)))
+				t.verdict = PartUndecided
 				if math.Abs(t.difference) > t.differenceHalf {
 					t.verdict = PartWorse
 				}
@@ -234,7 +240,9 @@ func (c *Conclusion) triedInOrder() [][]*results.Row {
 	var valid []*results.Row
 	for i := range c.rows {
 		r := &c.rows[i]
-		if _, ok := c.ranking.value(r); (ok || r.Stopped() && !r.Diverged(c.Metric)) && phaseOf(r.Origin, r.Params) == spec.Planned {
+		_, hasResult := c.ranking.value(r)
+		isPruned := r.Stopped() && !r.Diverged(c.Metric)
+		if (hasResult || isPruned) && phaseOf(r.Origin, r.Params) == spec.Planned {
 			valid = append(valid, r)
 		}
 	}

@@ -21,12 +21,14 @@ func (c *Conclusion) TunedFactor(name string, feasible bool) *Factor {
 		return nil
 	}
 	f := &Factor{Name: name, c: c, tuned: slices.DeleteFunc(whole.Parts, func(p *Conclusion) bool {
-		return p.tuned.configuration == nil || feasible && p.tuned.verdict == PartInfeasible
+		return p.tuned.configuration == nil || (feasible && p.tuned.verdict == PartInfeasible)
 	})}
 	slices.SortFunc(f.tuned, func(a, b *Conclusion) int { return compareParams(a.rows[0].Params, b.rows[0].Params, []string{name}) })
 	for _, part := range f.tuned {
 		v, _ := part.rows[0].Params.Get(name)
-		f.Low, f.Labels, f.levels = append(f.Low, v), append(f.Labels, labelOf(c.namer.shortened(v))), append(f.levels, []*Configuration{part.tuned.configuration})
+		f.Low = append(f.Low, v)
+		f.Labels = append(f.Labels, labelOf(c.namer.shortened(v)))
+		f.levels = append(f.levels, []*Configuration{part.tuned.configuration})
 	}
 	f.high = f.Low
 	if len(slices.CompactFunc(slices.Clone(f.Low), func(a, b any) bool { return results.CompareValues(a, b) == 0 })) < len(f.Low) {

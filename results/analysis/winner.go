@@ -67,7 +67,10 @@ func (p *partRanking) winner() (w Winner) {
 	}
 	if len(p.configurations) > 0 && p.configurations[0].BestTrial != nil {
 		s := p.configurations[0]
-		w.Configuration, w.Trial, w.Feasible, w.Fresh = s, rowAt(p.rows, *s.BestTrial), s.Over == 0, p.freshResult()
+		w.Configuration = s
+		w.Trial = rowAt(p.rows, *s.BestTrial)
+		w.Feasible = s.Over == 0
+		w.Fresh = p.freshResult()
 		mean, biased := float64(s.Mean), 0.0
 		if p.roles.comparedNames() != nil {
 			mean = p.tunedMean()
@@ -89,7 +92,9 @@ func (p *partRanking) winner() (w Winner) {
 			continue
 		}
 		if w.Trial == nil || isBetter(r, w.Trial) {
-			w.Trial, w.Feasible, w.key = r, r.Violation == 0, []float64{1, r.Violation, p.goal.Cost(v)}
+			w.Trial = r
+			w.Feasible = r.Violation == 0
+			w.key = []float64{1, r.Violation, p.goal.Cost(v)}
 		}
 	}
 	return w

@@ -65,7 +65,7 @@ func anyMissing(any, bool) bool { return true }
 func between(f *analysis.Factor, winner, loser int) func(any, bool) bool {
 	return func(value any, diverged bool) bool {
 		level := f.Level(value)
-		return level == winner && !f.IsTuned() || level == loser && !diverged
+		return (level == winner && !f.IsTuned()) || (level == loser && !diverged)
 	}
 }
 

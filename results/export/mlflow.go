@@ -47,7 +47,7 @@ const (
 // Export writes the sweep into the experiment of its name, one run for each trial. Runs that an earlier export
 // completed are left as they are. Incomplete runs are replaced, and so are runs of trials that ran again since.
 func (m *MLflow) Export(ctx context.Context, s *Source) (n Count, err error) {
-	if u, err := url.Parse(m.URL); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	if u, err := url.Parse(m.URL); err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
 		return n, fmt.Errorf("%w: %q is not the address of an MLflow server\nhint: use a URL such as http://127.0.0.1:5000", sweeps.ErrInvalid, m.URL)
 	}
 	fields, err := s.fields()

@@ -51,7 +51,7 @@ func parquetSeries(w io.Writer) (*parquetWriter[results.SeriesRow], error) {
 		parquetText(), parquet.Int(64), parquetText(), parquet.Int(64), parquet.Leaf(parquet.DoubleType), parquet.Timestamp(parquet.Microsecond),
 	}
 	return newParquet(w, "series", names, nodes, func(r *results.SeriesRow, values []any) {
-		values[0], values[1], values[2], values[3], values[4], values[5] = string(r.Trial), r.Index, r.Metric, r.Step, r.Value, nil
+		copy(values, []any{string(r.Trial), r.Index, r.Metric, r.Step, r.Value, nil})
 		if !r.Time.IsZero() {
 			values[5] = r.Time
 		}

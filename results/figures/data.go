@@ -149,7 +149,7 @@ func (d Data) counted(words string, is func(*results.Row) bool) string {
 // a goal, else the last. ok is false if there is no finite value.
 func (d Data) reported(r *results.Row) (v float64, ok bool) {
 	v, ok = r.Best[d.Metric]
-	if d.goal() == "" || r.Stopped() && math.IsNaN(v) { // a pruned trial of a define-by-run sweep has no best value
+	if d.goal() == "" || (r.Stopped() && math.IsNaN(v)) { // a pruned trial of a define-by-run sweep has no best value
 		v, ok = r.Metrics[d.Metric]
 	}
 	return v, ok && finite(v)
@@ -165,7 +165,8 @@ func (d Data) Apart() []string {
 	if len(names) < 2 || len(d.unsorted(d.Varying())) <= few/2 || slices.ContainsFunc(names, func(name string) bool { return !d.Colors(name) }) {
 		return nil
 	}
-	if d.File.Method != spec.Grid && d.File.Trainer != spec.Imported || d.answer().Adaptive || !d.answer().Factor(names[0], true).Paired() {
+	isSampled := d.File.Method != spec.Grid && d.File.Trainer != spec.Imported
+	if isSampled || d.answer().Adaptive || !d.answer().Factor(names[0], true).Paired() {
 		return nil
 	}
 	return append(names[:1], slices.DeleteFunc(d.answer().Separate(), func(name string) bool { return name == names[0] })...)

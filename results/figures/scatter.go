@@ -71,7 +71,8 @@ func (d Data) Scatter(x, by string) Figure {
 		for _, s := range joined {
 			v, _ := s.Params.Get(x)
 			second, _ := s.Params.Get(f.Legend)
-			if s.Count == 0 || len(groups) > 1 && results.CompareValues(second, group.values[0]) != 0 {
+			isOtherGroup := len(groups) > 1 && results.CompareValues(second, group.values[0]) != 0
+			if s.Count == 0 || isOtherGroup {
 				continue
 			}
 			at := place(v) + aside

@@ -153,7 +153,7 @@ func Together(parts []Part) Figure {
 				hues[label] = len(hues) + 1
 			}
 			s.Hue, s.Style = hues[label], i
-			if s.Label != "" || len(lines) == 1 && s.Line {
+			if s.Label != "" || (len(lines) == 1 && s.Line) {
 				s.Label = strings.TrimPrefix(s.Label+", "+part.Name, ", ")
 			}
 			out.Series = append(out.Series, s)
@@ -171,7 +171,7 @@ func joined(captions []string) string {
 	var shared string
 	for i, caption := range captions {
 		metric, rest, curves := strings.Cut(caption, byStep)
-		if !curves || i > 0 && rest != shared {
+		if !curves || (i > 0 && rest != shared) {
 			return strings.Join(captions, " ")
 		}
 		metrics, shared = append(metrics, metric), rest

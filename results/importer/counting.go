@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -47,7 +48,8 @@ func (t *table) results(columns []column, of column) (found []result) {
 	for i, row := range t.rows {
 		r := result{curve: t.curve(i, of.plain)}
 		last, ok := number(row[of.at])
-		if !ok || len(r.curve) == 0 || states >= 0 && textOf(row[states]) != string(sweeps.TrialFinished) {
+		isUnfinished := states >= 0 && textOf(row[states]) != string(sweeps.TrialFinished)
+		if !ok || len(r.curve) == 0 || isUnfinished {
 			continue
 		}
 		r.last = last
@@ -106,7 +108,7 @@ func (r result) excludeWindows(excluded []bool) {
 }
 
 func (r result) follows(rule sweeps.Counting) bool {
-	same := func(a, b float64) bool { return a == b || a != a && b != b }
+	same := func(a, b float64) bool { return cmp.Compare(a, b) == 0 } // NaN equals NaN
 	s := sweeps.Summary{}.Add(r.curve[len(r.curve)-1])
 	if rule.Best() {
 		s = sweeps.Summary{}

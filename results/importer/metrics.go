@@ -35,7 +35,7 @@ func (t *table) isMetric(c column) bool {
 	case sweeps.NamesMetric:
 		return true
 	case sweeps.NamesQuantity: // precision may be 16 or 32, and cost 0.1, 1 or 10
-		return !chosen || !repeats && !whole
+		return !chosen || (!repeats && !whole)
 	case sweeps.NamesSplit:
 		return !chosen && !repeats && !whole
 	}

@@ -231,7 +231,8 @@ func (o Options) choose(t *table, columns []column) (metrics []string, err error
 			}
 			columns[i].role = choice.role
 			if choice.role == metric {
-				if t.percentages(i); !t.any(i, isNumber) {
+				t.percentages(i)
+				if !t.any(i, isNumber) {
 					return nil, fmt.Errorf("%s %s: the column has no numbers", choice.flag, said)
 				}
 				metrics = append(metrics, columns[i].name)

@@ -176,7 +176,7 @@ func number(v float64, decimals int, plain bool) string {
 	if v == 0 {
 		return "0"
 	}
-	if abs := math.Abs(v); abs >= 1e15 || abs >= 1e6 && !plain || abs < 1e-4 {
+	if abs := math.Abs(v); abs >= 1e15 || (abs >= 1e6 && !plain) || abs < 1e-4 {
 		mantissa, exponent, _ := strings.Cut(strconv.FormatFloat(v, 'e', 2, 64), "e")
 		if strings.Contains(mantissa, ".") {
 			mantissa = strings.TrimRight(strings.TrimRight(mantissa, "0"), ".")

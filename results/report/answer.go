@@ -15,7 +15,8 @@ import (
 func (s *Sweep) answer(winner string) string {
 	text := s.best(winner)
 	ended := s.Counts.Ended()
-	if ended == 0 || s.Total >= 0 && ended >= s.Total {
+	allEnded := s.Total >= 0 && ended >= s.Total
+	if ended == 0 || allEnded {
 		return text
 	}
 	of := ""

@@ -189,7 +189,8 @@ func Clean(s string) string {
 
 func clean(s string) bool {
 	for i, r := range s {
-		if !harmless(r) || r == utf8.RuneError && !strings.HasPrefix(s[i:], string(utf8.RuneError)) {
+		isInvalidUTF8 := r == utf8.RuneError && !strings.HasPrefix(s[i:], string(utf8.RuneError))
+		if !harmless(r) || isInvalidUTF8 {
 			return false
 		}
 	}
@@ -199,5 +200,6 @@ func clean(s string) bool {
 // harmless reports whether a terminal shows r, or joins its neighbours, and does nothing else.
 func harmless(r rune) bool {
 	const nonJoiner, joiner = '\u200c', '\u200d'
-	return r >= ' ' && r < 0x7f || unicode.IsGraphic(r) || r == nonJoiner || r == joiner
+	isPrintableASCII := r >= ' ' && r < 0x7f
+	return isPrintableASCII || unicode.IsGraphic(r) || r == nonJoiner || r == joiner
 }
