@@ -182,24 +182,32 @@ func (g *grouping) even(q query, s *Selection, agg *aggregator) error {
 	if readErr != nil || err != nil {
 		return cmp.Or(readErr, err)
 	}
-	of := map[*groupState][]*groupState{}
-	for _, part := range parts.all {
+	if agg.useConfigurationMeans(parts.all) {
+		s.Hints = append(s.Hints, "some configurations have more seeds than others, so each counts once, with the mean of its seeds")
+	}
+	return nil
+}
+
+// useConfigurationMeans replaces a group's numbers by the means of its configurations, if these have different numbers of seeds. It
+// reports whether it changed any group.
+func (a *aggregator) useConfigurationMeans(configurations []*groupState) (uneven bool) {
+	byGroup := map[*groupState][]*groupState{}
+	for _, part := range configurations {
 		var key []byte
-		for _, v := range part.by[:len(g.by)] {
+		for _, v := range part.by[:len(a.by)] {
 			key = append(sweeps.AppendPoint(key, plainOf(v)), ',')
 		}
-		group := agg.byKey[string(key)]
-		of[group] = append(of[group], part)
+		group := a.byKey[string(key)]
+		byGroup[group] = append(byGroup[group], part)
 	}
-	uneven := false
-	for group, settings := range of {
-		for i := range g.of {
+	for group, members := range byGroup {
+		for i := range a.of {
 			var means accumulator
 			fewest, most := math.MaxInt, 0
-			for _, part := range settings {
+			for _, part := range members {
 				if n := part.numbers[i].count; n > 0 {
 					fewest, most = min(fewest, n), max(most, n)
-					means.add(part.numbers[i].mean(), g.medians[i])
+					means.add(part.numbers[i].mean(), a.medians[i])
 					means.trials += n
 				}
 			}
@@ -208,37 +216,14 @@ func (g *grouping) even(q query, s *Selection, agg *aggregator) error {
 			}
 		}
 	}
-	if uneven {
-		s.Hints = append(s.Hints, "some configurations have more seeds than others, so each counts once, with the mean of its seeds")
-	}
-	return nil
+	return uneven
 }
 
 // open prepares codedBatch for the rows of a batch.
 func (a *aggregator) open(c *cells) {
-	const mostCodes = 1 << 16
 	b := &a.batch
 	b.turn, b.of = c.turn, b.of[:0]
-	b.codes = slices.Grow(b.codes[:0], c.batch.Rows())[:c.batch.Rows()]
-	clear(b.codes)
-	groups := 1
-	for _, f := range a.by {
-		o := c.find(f.key)
-		lacksCodes := o.column != nil && !o.column.Coded()
-		if f.key.Name == "" || lacksCodes || groups*(len(o.dict)+1) > mostCodes {
-			b.codes, groups = b.codes[:0], 0
-			break
-		}
-		if o.column != nil {
-			values := uint32(len(o.dict) + 1)
-			for i, code := range o.codes() {
-				b.codes[i] = b.codes[i]*values + code
-			}
-			groups *= int(values)
-		}
-	}
-	b.groups = slices.Grow(b.groups[:0], groups)[:groups]
-	clear(b.groups)
+	b.assignGroupCodes(c, a.by)
 
 	b.finished = 0
 	if state := c.find(a.state.key); state.column != nil {
@@ -267,6 +252,31 @@ func (a *aggregator) open(c *cells) {
 		}
 		b.of = append(b.of, numbers)
 	}
+}
+
+// assignGroupCodes combines the dictionary codes of the key fields into one code for each row.
+func (b *codedBatch) assignGroupCodes(c *cells, keyFields []field) {
+	const maxCodes = 1 << 16
+	b.codes = slices.Grow(b.codes[:0], c.batch.Rows())[:c.batch.Rows()]
+	clear(b.codes)
+	groups := 1
+	for _, f := range keyFields {
+		o := c.find(f.key)
+		lacksCodes := o.column != nil && !o.column.Coded()
+		if f.key.Name == "" || lacksCodes || groups*(len(o.dict)+1) > maxCodes {
+			b.codes, groups = b.codes[:0], 0
+			break
+		}
+		if o.column != nil {
+			values := uint32(len(o.dict) + 1)
+			for i, code := range o.codes() {
+				b.codes[i] = b.codes[i]*values + code
+			}
+			groups *= int(values)
+		}
+	}
+	b.groups = slices.Grow(b.groups[:0], groups)[:groups]
+	clear(b.groups)
 }
 
 // number returns the trial's value of field i in grouping.of; NaN if it is not a number.

@@ -122,38 +122,9 @@ func withHalves(texts, halves []string) []string {
 	return texts
 }
 
-// uncertain formats the means of a column alike, and the uncertainty of each; empty if it is 0 or unknown. Different means look different, unless the
-// difference is smaller than the uncertainties show. The largest mean gets up to two more decimals to have so many significant digits.
+// uncertain formats the means of a column alike, and the uncertainty of each; empty if it is 0 or unknown.
 func uncertain(means, around []float64, digits int) (texts, halves []string) {
-	values := make([]value, len(means))
-	var known []float64
-	largest := 0.0
-	for i, v := range means {
-		values[i] = floatValue(v)
-		if finite(v) {
-			largest = max(largest, math.Abs(v))
-		}
-		if around[i] > 0 && finite(around[i]) {
-			known = append(known, around[i])
-		}
-	}
-	places := decimals(values)
-	slices.Sort(known)
-	if len(known) > 0 { // the widest interval has two digits, and the median one keeps a digit of the means
-		widest, _ := Decimals(known[len(known)-1])
-		typical, _ := Decimals(known[(len(known)-1)/2])
-		most := min(typical-1, places)
-		if digits > 0 && largest > 0 {
-			most = max(most, min(widest+2, digits-1-int(math.Floor(math.Log10(largest)))))
-		}
-		isRounded := func(v float64) bool { return math.Abs(math.Remainder(v*math.Pow10(places), 1)) > 1e-6 }
-		for places = widest; places < most && slices.ContainsFunc(means, isRounded); {
-			places++
-		}
-	}
-	for most := decimals(values); places < most && hidesDetail(means, around, places); {
-		places++
-	}
+	places := decimalsOfMeans(means, around, digits)
 	for i, v := range means {
 		half := ""
 		if around[i] > 0 {
@@ -165,6 +136,41 @@ func uncertain(means, around []float64, digits int) (texts, halves []string) {
 		texts, halves = append(texts, fixedFloat(v, places)), append(halves, half)
 	}
 	return texts, halves
+}
+
+// decimalsOfMeans returns the decimals for a column of means. Different means look different, unless the difference is smaller than
+// the uncertainties show. The largest mean gets up to two more decimals to reach the given number of significant digits.
+func decimalsOfMeans(means, uncertainties []float64, digits int) int {
+	values := make([]value, len(means))
+	var known []float64
+	largest := 0.0
+	for i, v := range means {
+		values[i] = floatValue(v)
+		if finite(v) {
+			largest = max(largest, math.Abs(v))
+		}
+		if uncertainties[i] > 0 && finite(uncertainties[i]) {
+			known = append(known, uncertainties[i])
+		}
+	}
+	places := decimals(values)
+	slices.Sort(known)
+	if len(known) > 0 { // the widest interval has two digits, and the median one keeps a digit of the means
+		widest, _ := Decimals(known[len(known)-1])
+		typical, _ := Decimals(known[(len(known)-1)/2])
+		maxPlaces := min(typical-1, places)
+		if digits > 0 && largest > 0 {
+			maxPlaces = max(maxPlaces, min(widest+2, digits-1-int(math.Floor(math.Log10(largest)))))
+		}
+		isRounded := func(v float64) bool { return math.Abs(math.Remainder(v*math.Pow10(places), 1)) > 1e-6 }
+		for places = widest; places < maxPlaces && slices.ContainsFunc(means, isRounded); {
+			places++
+		}
+	}
+	for maxPlaces := decimals(values); places < maxPlaces && hidesDetail(means, uncertainties, places); {
+		places++
+	}
+	return places
 }
 
 // hidesDetail reports whether rounding makes two different means look equal, although one of them is known more precisely. One wide

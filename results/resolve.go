@@ -149,7 +149,9 @@ func (f *Fields) fixedField(name string) (field, bool) {
 		got, ok = fixedField("trial")
 		got.name, got.yields = name, true
 	}
-	return got, ok && !(got.yields && (f.params.has[name] || f.metrics.has[name])) && (name != columns.Sweep || f.sweeps)
+	isShadowed := got.yields && (f.params.has[name] || f.metrics.has[name])
+	applies := name != columns.Sweep || f.sweeps
+	return got, ok && applies && !isShadowed
 }
 
 // fileVersion is a column of sweeps whose file was edited: the version of the file that made the trial.

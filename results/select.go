@@ -98,26 +98,7 @@ func (s *Selection) run(q query) error {
 			return q.limit == 0 || len(s.picks) < q.limit
 		})
 	case q.limit > 0:
-		if q.order.byLimits() { // usually enough trials keep the limits, and are found by column
-			top := &topK{order: Order{keys[1:]}, k: q.limit, keeping: true}
-			err := s.scan(q.where, top, func(c Cursor, p columns.Place) bool {
-				if c.objectives.Limits.Violation(c.last) == 0 && !c.abandoned() {
-					top.offer(c, p)
-				}
-				return true
-			})
-			if err != nil || len(top.list) == q.limit {
-				s.take(top.order, top.list)
-				return err
-			}
-		}
-		top := &topK{order: q.order, k: q.limit}
-		err := s.scan(q.where, top, func(c Cursor, p columns.Place) bool {
-			top.offer(c, p)
-			return true
-		})
-		s.take(q.order, top.list)
-		return err
+		return s.selectTop(q)
 	case !slices.ContainsFunc(keys, func(k sortKey) bool { return k.field.kind != float }):
 		return s.sortNumbers(q.where, keys)
 	}
@@ -126,6 +107,30 @@ func (s *Selection) run(q query) error {
 		return true
 	})
 	return cmp.Or(err, s.order(q.order, 0))
+}
+
+// selectTop finds the first trials of a query that has an order and a limit, without sorting the others.
+func (s *Selection) selectTop(q query) error {
+	if q.order.byLimits() { // usually enough trials keep the limits, and are found by column
+		top := &topK{order: Order{q.order.keys[1:]}, k: q.limit, keeping: true}
+		err := s.scan(q.where, top, func(c Cursor, p columns.Place) bool {
+			if c.objectives.Limits.Violation(c.last) == 0 && !c.abandoned() {
+				top.offer(c, p)
+			}
+			return true
+		})
+		if err != nil || len(top.list) == q.limit {
+			s.take(top.order, top.list)
+			return err
+		}
+	}
+	top := &topK{order: q.order, k: q.limit}
+	err := s.scan(q.where, top, func(c Cursor, p columns.Place) bool {
+		top.offer(c, p)
+		return true
+	})
+	s.take(q.order, top.list)
+	return err
 }
 
 // order sorts the trials that were found, and keeps only the first limit trials, unless limit is 0.

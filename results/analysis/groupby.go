@@ -71,9 +71,18 @@ func (c *Conclusion) By(names []string) *Conclusion {
 	if c.Adaptive && !paired && !single {
 		notes = append(notes, fmt.Sprintf("an adaptive search chose %s for each group, so differences between groups are not effects", strings.Join(others, ", ")))
 	}
-	onlyAtBest := false
+	if onlyAtBest := c.compareGroups(valued, names, others); onlyAtBest {
+		notes = append(notes, "the groups differ in the best values of their trials, but much less in the last values")
+	}
+	g.grouping = strings.Join(notes, "; ")
+	return &g
+}
+
+// compareGroups compares each group with the leader of its part. The groups differ in the parameters names, and average over others.
+// onlyAtBest is true if the last values of the trials hardly show a significant difference.
+func (c *Conclusion) compareGroups(groups []*Configuration, names, others []string) (onlyAtBest bool) {
 	separate := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(c.roles.separate, name) })
-	for _, list := range groupBy(valued, func(s *Configuration) string { return pointKey(s.Params, separate...) }) {
+	for _, list := range groupBy(groups, func(s *Configuration) string { return pointKey(s.Params, separate...) }) {
 		// Groups of single configurations agree with the summary. Other groups are read as effects, so all their pairs count.
 		comparisons := len(list) - 1
 		if len(others) > 0 {
@@ -84,11 +93,7 @@ func (c *Conclusion) By(names []string) *Conclusion {
 			onlyAtBest = slices.ContainsFunc(list[1:], func(s *Configuration) bool { return !s.Rival && gap(s, list[0]).onlyAtBest() })
 		}
 	}
-	if onlyAtBest {
-		notes = append(notes, "the groups differ in the best values of their trials, but much less in the last values")
-	}
-	g.grouping = strings.Join(notes, "; ")
-	return &g
+	return onlyAtBest
 }
 
 // match selects the configurations on which groups are compared. paired is true if all groups then have the same combinations of the

@@ -229,6 +229,25 @@ func (c *Conclusion) contenderSentences() (said []string) {
 	return said
 }
 
+// infeasibleSentences names the configurations that have a better mean or a better trial than the winner, and that only some of their
+// seeds make infeasible. Their other trials show no violation, so nothing else explains the exclusion.
+func (c *Conclusion) infeasibleSentences(winner *Configuration) []string {
+	var trials []string
+	for _, s := range c.Configurations {
+		if s.Over == 0 || s.Over >= s.Count {
+			continue
+		}
+		hasBetterTrial := s.ranked[0].cost < winner.ranked[0].cost
+		if hasBetterTrial || c.ranking.goal.Better(float64(s.Mean), float64(winner.Mean)) {
+			trials = append(trials, fmt.Sprint("trial ", *s.BestTrial))
+		}
+	}
+	if trials == nil {
+		return nil
+	}
+	return []string{"Excluded despite a better result, because a seed of the configuration violates the constraint: " + plural.Few(trials, mostRows) + "."}
+}
+
 // Standing compares the configuration of a trial with the best one. It is empty if the configuration has no result.
 func (c *Conclusion) Standing(index int64) string {
 	for _, part := range c.Parts {

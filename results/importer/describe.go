@@ -122,17 +122,7 @@ func tried(trials []sweeps.ImportedTrial, name string, grid bool) string {
 			return cmp.Compare(x, y)
 		})
 		if !grid && len(values) > 10 && 2*len(values) > had {
-			if whole {
-				return fmt.Sprintf("{min: %d, max: %d}", values[0], values[len(values)-1])
-			}
-			low, _ := number(values[0])
-			high, _ := number(values[len(values)-1])
-			distribution := ""
-			if middle, _ := number(values[len(values)/2]); low > 0 && high/low >= 100 &&
-				math.Abs(math.Log(middle/low)/math.Log(high/low)-0.5) < math.Abs((middle-low)/(high-low)-0.5) { // half of the values are below the middle
-				distribution = "distribution: log_uniform_values, "
-			}
-			return fmt.Sprintf("{%smin: %s, max: %s}", distribution, inYAML(low), inYAML(high))
+			return rangeYAML(values, whole)
 		}
 	}
 	if len(values) == 1 && had == len(trials) {
@@ -150,6 +140,23 @@ func tried(trials []sweeps.ImportedTrial, name string, grid bool) string {
 		texts = append(texts, text)
 	}
 	return "{values: [" + strings.Join(texts, ", ") + "]}" + rest
+}
+
+// rangeYAML describes sorted numbers as a range. It is logarithmic if it is wide, and the median is closer to the middle of that scale.
+func rangeYAML(values []any, allIntegers bool) string {
+	if allIntegers {
+		return fmt.Sprintf("{min: %d, max: %d}", values[0], values[len(values)-1])
+	}
+	low, _ := number(values[0])
+	median, _ := number(values[len(values)/2])
+	high, _ := number(values[len(values)-1])
+	logPosition := math.Log(median/low) / math.Log(high/low)
+	linearPosition := (median - low) / (high - low)
+	distribution := ""
+	if low > 0 && high/low >= 100 && math.Abs(logPosition-0.5) < math.Abs(linearPosition-0.5) {
+		distribution = "distribution: log_uniform_values, "
+	}
+	return fmt.Sprintf("{%smin: %s, max: %s}", distribution, inYAML(low), inYAML(high))
 }
 
 // inYAML writes a value so that YAML reads the same value. YAML takes 1e-5 for text, but 1.0e-5 for a number.

@@ -115,9 +115,15 @@ func (o Options) runs(t *table) (*Found, error) {
 	f.Notes = append(f.Notes, notes...)
 	f.name()
 	f.rules = t.rankingRules(columns, f)
+	o.chooseObjective(f, t, columns, objective)
+	return f, nil
+}
+
+// chooseObjective sets the objective from the export's rules, the options or the table. objective is its name, if the columns show it.
+func (o Options) chooseObjective(f *Found, t *table, columns []column, objective string) {
 	if len(f.rules.Goals) > 0 && len(o.Metrics) == 0 && o.Goal == "" {
 		f.Objective = sweeps.Objective{Name: f.rules.Goals[0].Metric, Goal: f.rules.Goals[0].Goal}
-		return f, nil
+		return
 	}
 	f.rules.Front = false // the user has chosen the objective
 	if objective == "" && len(f.Metrics) == 1 {
@@ -130,7 +136,6 @@ func (o Options) runs(t *table) (*Found, error) {
 	if f.Objective.Name != objective {
 		f.Notes = append(f.Notes, fmt.Sprintf("there is no best trial, because the goal of %q is unknown\nhint: import the file with --goal minimize or --goal maximize", objective))
 	}
-	return f, nil
 }
 
 // words returns the only row of a text that has no number, if it has words in a column of numbers: units below the names, or a line around the

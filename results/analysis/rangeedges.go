@@ -1,0 +1,164 @@
+package analysis
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"swath/results"
+	"swath/sweeps"
+)
+
+// edge is a parameter whose best value is at an end of the range that was tried.
+type edge struct {
+	name, end string
+	value     any
+}
+
+// findEdges returns the parameters for which the results still improve at an end of the range. Those of a search are in
+// order of importance.
+func (c *Conclusion) findEdges() (found []edge) {
+	if len(c.compared) == 0 || len(c.compared)+count(c.Configurations, (*Configuration).pruned) < 3 || len(c.Tradeoffs) > 0 {
+		return nil
+	}
+	tried := inOrder(c.Configurations)
+	names, model := c.influentialParams()
+	for _, name := range names {
+		if c.definedByTrials(name) {
+			continue // its range may be wider than the values that were tried
+		}
+		values := make([]any, len(tried))
+		for i, s := range tried {
+			values[i], _ = s.Params.Get(name)
+		}
+		best, _ := c.compared[0].Params.Get(name)
+		position := c.scale(name, values)
+		x, _ := results.AsNumber(best)
+		at, end := position(best), "upper"
+		distance := func(v any) float64 { return 1 - position(v) }
+		if at < 0.5 {
+			end, distance = "lower", position
+		}
+		// Zero is a natural bound, as for dropout. With seeds, an effect must be significant to matter.
+		isInsignificant := !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(c.Unclear, name)
+		if !(distance(best) <= 0.4) || x == 0 || isInsignificant {
+			continue
+		}
+		if end == "upper" && c.isLength(name, c.compared[0]) && c.lastValues() != "" {
+			continue // the best value of a curve improves with its length, even if the model overfits
+		}
+		leadersAtEnd := distance(best) <= 0.05 && c.nearBound(name, best, end, 0.1) && c.improvesToward(name, distance, values)
+		// The winner of a random search may be some way from the end, because it owes its rank to the other parameters too.
+		// TestEdgeAdvice in package calibration measures these thresholds.
+		optimaAtEnd := count(model.optima[name], func(v any) bool { return distance(v) <= 0.1 && c.nearBound(name, v, end, 0.17) })
+		// One of two values always wins at an end, so that is no trend.
+		hasInnerValue := slices.ContainsFunc(values, func(v any) bool { return distance(v) > 0 && distance(v) < 1 })
+		modelPrefersEnd := hasInnerValue && optimaAtEnd > len(model.optima[name])*3/5
+		if leadersAtEnd || modelPrefersEnd {
+			found = append(found, edge{name, end, best})
+		}
+	}
+	return found
+}
+
+// influentialParams returns the parameters whose ranges are worth checking, and the model that selected them, if one was needed.
+func (c *Conclusion) influentialParams() (names []string, model Importances) {
+	names = c.Names
+	// A search varies all parameters at once, so only a model tells which of them made the leaders good.
+	const minModeled, minShare = 12, 0.03
+	if !c.grid && c.Compared() == nil && len(c.compared) >= minModeled {
+		model, names = ImportancesFor(c.Metric, c.file, c.rows), nil
+		for _, p := range model.Parameters {
+			isLikely := c.Adaptive && p.Share >= 0.1 // a narrowed parameter has a wide interval
+			if p.Share >= minShare && (p.Low > 0 || isLikely) {
+				names = append(names, p.Parameter)
+			}
+		}
+	}
+	return names, model
+}
+
+// nearBound reports whether a value is within a margin of an end of a parameter's range in the sweep file, if it has one. The outermost of a few
+// samples may be far from the bound, and then a wider range does not help.
+func (c *Conclusion) nearBound(name string, value any, end string, margin float64) bool {
+	low, high, bounded := c.file.Space.Bounds(name)
+	if !bounded {
+		return true
+	}
+	at := c.scale(name, []any{low, high})(value)
+	return (end == "upper" && at >= 1-margin) || (end == "lower" && at <= margin)
+}
+
+// improvesToward reports whether the three best distinct values of a parameter lead to an end of its range: the three outermost in
+// order if there are few values, and three close to the end otherwise. distance is that of a value from the end. The values that early
+// stopping eliminated are worse than the others, but have no order among them, so the outermost one stands for all.
+func (c *Conclusion) improvesToward(name string, distance func(any) float64, values []any) bool {
+	var all, best []float64
+	for _, v := range values {
+		if d := distance(v); isFinite(d) {
+			all = append(all, d)
+		}
+	}
+	slices.Sort(all)
+	all = slices.Compact(all)
+	// An adaptive search puts its trials on the bound itself, and has no reason to try the values beside it.
+	isInside := func(s *Configuration) bool { v, _ := s.Params.Get(name); return distance(v) != 0 }
+	if c.Adaptive && len(all) > 2 && slices.IndexFunc(c.compared, isInside) >= 3 {
+		return true
+	}
+	previous := c.compared[0]
+	enough := 3
+	near := 0.25
+	if c.Compared() != nil { // a missed edge makes a comparison unfair, and each value has few trials
+		enough, near = 2, max(near, all[len(all)/3])
+	}
+	// further returns the distance of a configuration's value, unless a better configuration has that value.
+	further := func(s *Configuration) (float64, bool) {
+		v, _ := s.Params.Get(name)
+		d := distance(v)
+		return d, isFinite(d) && !slices.Contains(best, d)
+	}
+	for _, s := range c.compared {
+		if d, is := further(s); is {
+			if len(best) > 0 && s.Mean == previous.Mean {
+				return false
+			}
+			best, previous = append(best, d), s
+			if len(best) == enough {
+				break
+			}
+		}
+	}
+	if len(best) < enough {
+		outermost := math.Inf(1)
+		for _, s := range c.Configurations {
+			if d, is := further(s); is && s.pruned() {
+				outermost = min(outermost, d)
+			}
+		}
+		best = append(best, outermost)
+	}
+	if len(best) != enough {
+		return false
+	}
+	if len(all) > few {
+		return slices.Max(best) <= near
+	}
+	return len(all) > 2 && slices.Equal(best, all[:enough])
+}
+
+func (c *Conclusion) edges() string {
+	if len(c.atEdge) == 0 || c.lastValues() != "" { // the trend may be that of the best values alone
+		return ""
+	}
+	return "Consider a wider range, because the best value is at its edge: " + c.edgeList() + "."
+}
+
+func (c *Conclusion) edgeList() string {
+	var each []string
+	for _, e := range c.atEdge {
+		each = append(each, fmt.Sprintf("%s (%s end)", sweeps.ParamText(c.namer.called(e.name), e.value), e.end))
+	}
+	return strings.Join(each, ", ")
+}
