@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"swath/sweeps"
@@ -94,7 +95,7 @@ func (g *grouping) gather(q query, s *Selection, short bool) (whole bool, err er
 			if early && g.of[i].trained() {
 				continue
 			}
-			if v := agg.number(i, c); math.IsNaN(v) || math.IsInf(v, 0) {
+			if v := agg.number(i, c); !finite(v) {
 				lacking[i]++
 			} else {
 				group.numbers[i].add(v, g.medians[i])
@@ -110,14 +111,14 @@ func (g *grouping) gather(q query, s *Selection, short bool) (whole bool, err er
 	}
 	s.Hints = append(s.Hints, copies.hints()...)
 	if stopped > 0 && slices.ContainsFunc(g.of, func(f field) bool { return f.trained() }) {
-		s.Hints = append(s.Hints, intValue(int64(stopped)).plain()+" of "+intValue(int64(trials-unfinished)).plain()+" finished trials were stopped early, and count only in count(); to compare all, use a step that all reached, as in loss.at(3)")
+		s.Hints = append(s.Hints, strconv.Itoa(stopped)+" of "+strconv.Itoa(trials-unfinished)+" finished trials were stopped early, and count only in count(); to compare all, use a step that all reached, as in loss.at(3)")
 	}
 	s.Hints = append(s.Hints, g.leftOut(trials, unfinished, lacking)...)
 	if err := g.even(q, s, &agg); err != nil {
 		return false, err
 	}
 	if over > 0 {
-		s.Hints = append(s.Hints, intValue(int64(over)).plain()+" of "+intValue(int64(trials-unfinished)).plain()+" finished trials violate a metric constraint, but are included; --where '"+violations+` == ""' excludes them`)
+		s.Hints = append(s.Hints, strconv.Itoa(over)+" of "+strconv.Itoa(trials-unfinished)+" finished trials violate a metric constraint, but are included; --where '"+violations+` == ""' excludes them`)
 	}
 	s.Groups = g.table(agg.all, q.limit)
 	return true, nil

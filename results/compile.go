@@ -1,6 +1,7 @@
 package results
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/expr-lang/expr/ast"
@@ -206,10 +207,8 @@ func segmentsOf(n ast.Node) []string {
 }
 
 func (c *compiler) resolve(segments []string) (field, error) {
-	for _, ns := range namespaces {
-		if segments[0] == ns {
-			return c.fields.qualified(ns, strings.Join(segments[1:], "."))
-		}
+	if slices.Contains(namespaces, segments[0]) {
+		return c.fields.qualified(segments[0], strings.Join(segments[1:], "."))
 	}
 	return c.fields.bare(strings.Join(segments, "."))
 }

@@ -44,10 +44,7 @@ func ParseFormat(s string) (Format, error) {
 	for _, f := range Formats() {
 		names = append(names, string(f))
 	}
-	hint := ""
-	if near := closestName(s, names); near != "" {
-		hint = "; did you mean " + near + "?"
-	}
+	hint := didYouMean(s, names)
 	return "", invalidf("unknown format %q%s (known: %s)", s, hint, strings.Join(names, ", "))
 }
 

@@ -2,6 +2,7 @@ package results
 
 import (
 	"cmp"
+	"strconv"
 	"strings"
 
 	"swath/sweeps"
@@ -119,7 +120,7 @@ func (f *front) hints() (notes []string) {
 		return nil
 	}
 	if f.over > 0 {
-		notes = append(notes, intValue(int64(f.over)).plain()+" trials violate a metric constraint, and were not compared")
+		notes = append(notes, strconv.Itoa(f.over)+" trials violate a metric constraint, and were not compared")
 	}
 	if f.lacking == 0 {
 		return notes
@@ -128,7 +129,7 @@ func (f *front) hints() (notes []string) {
 	for _, k := range f.keys {
 		names = append(names, k.field.name)
 	}
-	return append(notes, intValue(int64(f.lacking)).plain()+" trials have no value of "+strings.Join(names, " or ")+", and were not compared")
+	return append(notes, strconv.Itoa(f.lacking)+" trials have no value of "+strings.Join(names, " or ")+", and were not compared")
 }
 
 func setOf(indices []int64) map[int64]bool {

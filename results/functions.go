@@ -134,10 +134,7 @@ func toFloatUnlessInt(v value) value {
 func (c *compiler) call(n ast.Node, name string, args []ast.Node) (node, error) {
 	f, ok := functions[name]
 	if !ok {
-		hint := ""
-		if near := closestName(name, Functions()); near != "" {
-			hint = "; did you mean " + near + "?"
-		}
+		hint := didYouMean(name, Functions())
 		return node{}, c.errorAt(n.Location(), "there is no function %s() in a filter%s (known: %s)", name, hint, strings.Join(Functions(), ", "))
 	}
 	if len(args) < f.min || len(args) > f.max {

@@ -3,6 +3,7 @@ package results
 import (
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"swath/sweeps"
@@ -112,10 +113,7 @@ func (g *grouping) aggregate(text string, fields Fields) (aggregate, error) {
 		return aggregate{}, notAnAggregate(text, fields)
 	}
 	if aggregates[function] == nil {
-		hint := ""
-		if near := closestName(function, Aggregates()); near != "" {
-			hint = "; did you mean " + near + "?"
-		}
+		hint := didYouMean(function, Aggregates())
 		return aggregate{}, invalidf("there is no function %s() for groups%s (known: %s)", function, hint, strings.Join(Aggregates(), ", "))
 	}
 	if of == "" && function == "count" {
@@ -196,7 +194,7 @@ func (g *grouping) sortBy(keys string, a *Answer) error {
 // leftOut describes the trials that the aggregates leave out.
 func (g *grouping) leftOut(trials, unfinished int, lacking []int) (notes []string) {
 	if unfinished > 0 && len(g.of) > 0 {
-		notes = append(notes, intValue(int64(unfinished)).plain()+" of "+intValue(int64(trials)).plain()+" trials did not finish: count() counts them, the other columns leave them out")
+		notes = append(notes, strconv.Itoa(unfinished)+" of "+strconv.Itoa(trials)+" trials did not finish: count() counts them, the other columns leave them out")
 	}
 	for i, n := range lacking {
 		why := ""
@@ -204,7 +202,7 @@ func (g *grouping) leftOut(trials, unfinished int, lacking []int) (notes []strin
 			why = " or diverged later"
 		}
 		if n > 0 {
-			notes = append(notes, intValue(int64(n)).plain()+" of "+intValue(int64(trials-unfinished)).plain()+" finished trials have no finite value of "+g.of[i].name+why+", and are left out of its columns")
+			notes = append(notes, strconv.Itoa(n)+" of "+strconv.Itoa(trials-unfinished)+" finished trials have no finite value of "+g.of[i].name+why+", and are left out of its columns")
 		}
 	}
 	return notes
@@ -261,7 +259,7 @@ func plainOf(v value) any {
 	case integer:
 		return v.bits
 	case float:
-		if f := v.float(); !math.IsNaN(f) && !math.IsInf(f, 0) {
+		if f := v.float(); finite(f) {
 			return f
 		}
 		return v.plain()

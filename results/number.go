@@ -33,7 +33,7 @@ func FormatDigits(f float64, digits int) string { return tidyExponent(Short(f, d
 func FormatNumber(f float64) string {
 	abs := math.Abs(f)
 	switch {
-	case math.IsNaN(f) || math.IsInf(f, 0):
+	case !finite(f):
 		return notFinite(f)
 	case abs >= 99999.5 && abs < 1e15:
 		return strconv.FormatFloat(f, 'f', 0, 64)
@@ -53,7 +53,7 @@ func decimals(column []value) int {
 			continue
 		}
 		abs := math.Abs(v.float())
-		if math.IsNaN(abs) || math.IsInf(abs, 0) || abs == 0 {
+		if !finite(abs) || abs == 0 {
 			continue
 		}
 		largest, smallest = max(largest, abs), min(smallest, abs)
@@ -105,7 +105,7 @@ func distinct(column []value, places int) bool {
 }
 
 func fixedFloat(f float64, decimals int) string {
-	if decimals < 0 || math.IsNaN(f) || math.IsInf(f, 0) {
+	if decimals < 0 || !finite(f) {
 		return FormatNumber(f)
 	}
 	return strconv.FormatFloat(f, 'f', decimals, 64)

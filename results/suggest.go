@@ -23,3 +23,11 @@ func closestName(name string, candidates []string) string {
 	}
 	return best
 }
+
+// didYouMean returns the part of an error message that suggests the closest candidate; empty if none is close.
+func didYouMean(name string, candidates []string) string {
+	if closest := closestName(name, candidates); closest != "" {
+		return "; did you mean " + closest + "?"
+	}
+	return ""
+}

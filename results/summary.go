@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/plural"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -56,7 +57,7 @@ func Summarise(rows []Row, objective sweeps.Objective, configurations spec.Confi
 		if r.State == sweeps.TrialWaiting {
 			s.Waiting++
 		}
-		if r.State == sweeps.TrialFinished && r.Class == sweeps.ClassStopped {
+		if r.Stopped() {
 			s.Stopped++
 		}
 		if r.State == sweeps.TrialFinished && len(r.Breaks) > 0 {
@@ -132,13 +133,13 @@ func (s Summary) Limited() string {
 	}
 	var each []string
 	for _, b := range s.Broken {
-		each = append(each, fmt.Sprintf("%s (%s)", b.Limit, intValue(b.Trials).plain()))
+		each = append(each, fmt.Sprintf("%s (%d)", b.Limit, b.Trials))
 	}
 	verb := "violate"
 	if s.Over == 1 {
 		verb = "violates"
 	}
-	return fmt.Sprintf("%s of %s finished trials %s a metric constraint: %s", intValue(s.Over).plain(), intValue(s.Counts.Finished).plain(), verb, strings.Join(each, ", "))
+	return fmt.Sprintf("%d of %d finished trials %s a metric constraint: %s", s.Over, s.Counts.Finished, verb, strings.Join(each, ", "))
 }
 
 // alike reports whether there are several finished trials, of several settings, that all reported the same. The program
@@ -191,10 +192,6 @@ func (r *Row) Qualifies(metric string) bool {
 
 // Sentence counts the trials in each state: "6 trials: 5 finished (2 stopped early), 1 failed".
 func (s Summary) Sentence() string {
-	noun := " trials"
-	if s.Total == 1 {
-		noun = " trial"
-	}
 	finished := "finished"
 	if s.Stopped > 0 {
 		finished += " (" + intValue(s.Stopped).plain() + " stopped early)"
@@ -216,7 +213,7 @@ func (s Summary) Sentence() string {
 			parts = append(parts, intValue(c.n).plain()+" "+c.name)
 		}
 	}
-	text := intValue(int64(s.Total)).plain() + noun
+	text := plural.Count(s.Total, "trial")
 	if len(parts) > 0 {
 		text += ": " + strings.Join(parts, ", ")
 	}

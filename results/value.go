@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
 	"swath/sweeps"
@@ -182,16 +183,7 @@ func compareIntFloat(i int64, f float64) int {
 // equal reports whether two values are the same. NaN and missing values are not equal to any value.
 func equal(a, b value) bool {
 	if a.kind == list && b.kind == list {
-		x, y := a.items(), b.items()
-		if len(x) != len(y) {
-			return false
-		}
-		for i := range x {
-			if !equal(valueOf(x[i]), valueOf(y[i])) {
-				return false
-			}
-		}
-		return true
+		return slices.EqualFunc(a.items(), b.items(), func(x, y any) bool { return equal(valueOf(x), valueOf(y)) })
 	}
 	order, ok := compare(a, b)
 	return (ok && order == 0) || near(a, b)
@@ -210,7 +202,7 @@ func (v value) plain() string {
 	case integer:
 		return strconv.FormatInt(v.bits, 10)
 	case float:
-		if f := v.float(); !math.IsNaN(f) && !math.IsInf(f, 0) {
+		if f := v.float(); finite(f) {
 			return fullFloat(f)
 		}
 		return notFinite(v.float())

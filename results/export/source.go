@@ -85,15 +85,9 @@ func (s *Source) whole(fn func(t *sweeps.Trial, at results.Cursor, points points
 				now, more = next()
 			}
 		})
-		if err == nil {
-			err = readErr
-		}
-		return err
+		return cmp.Or(err, readErr)
 	})
-	if err == nil {
-		err = readErr
-	}
-	return err
+	return cmp.Or(err, readErr)
 }
 
 // pointsOf are the points of a trial, metric by metric. They can be read once.

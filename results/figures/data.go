@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/plural"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/plot"
@@ -114,7 +115,7 @@ func (d Data) value(r *results.Row) (v float64, ok bool) {
 
 // early reports whether the trial was stopped early, so that its value is not that of a whole training.
 func (d Data) early(r *results.Row) bool {
-	return r.State == sweeps.TrialFinished && r.Class == sweeps.ClassStopped && !r.Diverged(d.Metric)
+	return r.Stopped() && !r.Diverged(d.Metric)
 }
 
 // lost says how many trials a figure leaves out because they diverged.
@@ -135,14 +136,10 @@ func (d Data) counted(words string, is func(*results.Row) bool) string {
 			n++
 		}
 	}
-	switch n {
-	case 0:
+	if n == 0 {
 		return ""
-	case 1:
-		return fmt.Sprintf(words, "1 trial")
-	default:
-		return fmt.Sprintf(words, fmt.Sprint(n, " trials"))
 	}
+	return fmt.Sprintf(words, plural.Count(n, "trial"))
 }
 
 // reported is the value of the metric that the trial has reached, whether it finished or not: the best if the metric has

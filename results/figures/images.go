@@ -87,7 +87,7 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 		}
 	}
 	slices.Sort(steps)
-	steps = spread(slices.Compact(steps), mostTimes)
+	steps = results.EvenlySpaced(slices.Compact(steps), mostTimes)
 	var f plot.Images
 	for i, s := range settings {
 		name := s.told(by)
@@ -198,18 +198,6 @@ func (d Data) chosen(settings []setting, most int) []setting {
 	return slices.DeleteFunc(slices.Clone(settings), func(s setting) bool {
 		return !slices.ContainsFunc(few, func(f setting) bool { return key(f.values) == key(s.values) })
 	})
-}
-
-// spread limits the steps: it chooses some at even distances, including the first and the last.
-func spread(steps []int64, most int) []int64 {
-	if len(steps) <= most {
-		return steps
-	}
-	few := make([]int64, most)
-	for i := range few {
-		few[i] = steps[i*(len(steps)-1)/(most-1)]
-	}
-	return few
 }
 
 // picture reads a picture; nil if the file is not a picture, or a huge one.

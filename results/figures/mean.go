@@ -46,14 +46,7 @@ func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, po
 		return m
 	}
 	slices.Sort(steps)
-	steps = slices.Compact(steps)
-	if len(steps) > mostSteps {
-		few := make([]float64, mostSteps)
-		for i := range few {
-			few[i] = steps[i*(len(steps)-1)/(mostSteps-1)]
-		}
-		steps = few
-	}
+	steps = results.EvenlySpaced(slices.Compact(steps), mostSteps)
 	read := make([][]int, len(settings)) // how far each curve was read
 	for i, curves := range settings {
 		read[i] = make([]int, len(curves))

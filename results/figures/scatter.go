@@ -89,12 +89,7 @@ func (d Data) Scatter(x, by string) Figure {
 		if len(groups) > 1 {
 			label = group.label([]string{by})
 		}
-		if len(axis.Names) > 0 { // names have no order, so no line joins them
-			dots.Label = label
-			f.Series = append(append(f.Series, dots), marked...)
-			continue
-		}
-		if discrete {
+		if discrete && len(axis.Names) == 0 { // names have no order, so no line joins them
 			means.Label = label
 			if len(dots.Points) <= 50 { // the dots show the spread themselves
 				means.Spread = nil

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -173,7 +172,7 @@ func metaOf(file string) map[string]string {
 func eachFile(dir string, fn func(name, text string) error) error {
 	err := fs.WalkDir(os.DirFS(dir), ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || strings.HasPrefix(d.Name(), ".") {
-			return cmp.Or(err, nil)
+			return err
 		}
 		text, err := os.ReadFile(filepath.Join(dir, filepath.FromSlash(path)))
 		if err != nil {

@@ -141,7 +141,6 @@ func (o Options) chooseObjective(f *Found, t *table, columns []column, objective
 // words returns the only row of a text that has no number, if it has words in a column of numbers: units below the names, or a line around the
 // table. It returns -1 if there is none.
 func (t *table) words() int {
-	isNumber := func(cell any) bool { _, is := number(cell); return is }
 	hasNone := func(row []any) bool { return !slices.ContainsFunc(row, isNumber) }
 	found := slices.IndexFunc(t.rows, hasNone)
 	if found < 0 || t.lines == nil || len(t.rows) < 3 {

@@ -26,7 +26,7 @@ func (h HeatMap) limits() (low, high float64, some bool) {
 	low, high = math.Inf(1), math.Inf(-1)
 	for _, row := range h.Values {
 		for _, v := range row {
-			if !math.IsNaN(v) && !math.IsInf(v, 0) {
+			if isFinite(v) {
 				low = min(low, v)
 				high = max(high, v)
 				some = true
@@ -49,7 +49,7 @@ func (h HeatMap) good(v, low, high float64) float64 {
 
 // text is what a cell says: its number, "div." if all of its trials diverged, or nothing if there was none.
 func (h HeatMap) text(row, column int, low, high float64) string {
-	if v := h.Values[row][column]; !math.IsNaN(v) && !math.IsInf(v, 0) {
+	if v := h.Values[row][column]; isFinite(v) {
 		return h.digits(v, low, high)
 	}
 	if h.Diverged != nil && h.Diverged[row][column] {
@@ -98,7 +98,7 @@ func (h HeatMap) Draw(size Size) []string {
 			line := tabular.Pad(tabular.Shorten(tabular.Clean(h.Y.Names[i]), mostLabel), left, true) + "│"
 			for j := from; j < to; j++ {
 				shade := "  "
-				if v := h.Values[i][j]; !math.IsNaN(v) && !math.IsInf(v, 0) {
+				if v := h.Values[i][j]; isFinite(v) {
 					shade = shades[int(h.good(v, low, high)*float64(len(shades)-1)+0.5)]
 				}
 				line += "  " + tabular.Pad(h.text(i, j, low, high)+" "+shade, cell, true)
@@ -138,7 +138,7 @@ func (h HeatMap) paint(p *page) bool {
 		for j, v := range row {
 			x0, y0 := a.left+vg.Length(j)*wide, a.bottom+vg.Length(i)*tall
 			text := ink
-			if !math.IsNaN(v) && !math.IsInf(v, 0) {
+			if isFinite(v) {
 				good := h.good(v, low, high)
 				if good >= 0.5 {
 					text = white

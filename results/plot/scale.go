@@ -25,8 +25,10 @@ func newScale(a Axis) *scale { return &scale{Axis: a, low: math.Inf(1), high: ma
 
 // has reports whether the value has a place on the axis.
 func (s *scale) has(v float64) bool {
-	return !math.IsNaN(v) && !math.IsInf(v, 0) && (!s.Log || v > 0)
+	return isFinite(v) && (!s.Log || v > 0)
 }
+
+func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
 func (s *scale) coordinate(v float64) float64 {
 	if s.Log {

@@ -15,10 +15,9 @@ func Spark(points []Point, width int) string {
 	first := math.Inf(1)
 	last := math.Inf(-1)
 	some := 0
-	finite := func(p Point) bool { return !math.IsNaN(p.Y) && !math.IsInf(p.Y, 0) }
 	for _, p := range points {
 		first, last = min(first, p.X), max(last, p.X)
-		if finite(p) {
+		if isFinite(p.Y) {
 			some++
 		}
 	}
@@ -28,7 +27,7 @@ func Spark(points []Point, width int) string {
 	width = min(width, len(points))
 	sums, counts := make([]float64, width), make([]float64, width)
 	for _, p := range points {
-		if finite(p) {
+		if isFinite(p.Y) {
 			at := min(int((p.X-first)/(last-first)*float64(width)), width-1)
 			sums[at] += p.Y
 			counts[at]++
