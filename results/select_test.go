@@ -116,7 +116,7 @@ parameters: {lr: {values: [1]}, any: {values: [1]}}
 		if got.Rows, err = s.Read(); err != nil {
 			t.Fatal(err)
 		}
-		got.Hints = slices.DeleteFunc(got.Hints, func(h string) bool { return strings.Contains(h, "more than one attempt") }) // see retried_test.go
+		got.Hints = slices.DeleteFunc(got.Hints, func(h string) bool { return strings.Contains(h, "more than one attempt") }) // see retrywarning_test.go
 		options := gocmp.Options{cmpopts.EquateNaNs(), cmpopts.EquateEmpty(), cmpopts.IgnoreUnexported(Answer{}), cmpopts.IgnoreFields(Answer{}, "Fields")}
 		if diff := gocmp.Diff(want, &got, options); diff != "" {
 			t.Fatalf("%s (-alone +together):\n%s", name, diff)

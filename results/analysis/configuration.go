@@ -42,7 +42,7 @@ type Configuration struct {
 	Undecided bool `json:"undecided,omitempty"`
 	Over      int  `json:"over,omitempty"` // trials that violate a metric constraint
 	Baseline  bool `json:"baseline,omitempty"`
-	// Unchecked marks a configuration that stays behind the checked leaders, whatever its mean; see check.go.
+	// Unchecked marks a configuration that stays behind the checked leaders, whatever its mean; see seedcheck.go.
 	Unchecked bool `json:"unchecked,omitempty"`
 	// Goals has the mean of each objective of a multi-objective sweep.
 	Goals map[string]NullFloat `json:"goals,omitempty"`

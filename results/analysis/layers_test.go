@@ -13,8 +13,8 @@ import (
 
 // rankingFiles decide the winners, the added seeds, and which models are deleted.
 var rankingFiles = []string{
-	"check.go", "configuration.go", "estimate.go", "feasible.go", "fresh.go", "noise.go", "otherseeds.go", "partranking.go", "population.go", "ranking.go",
-	"redundant.go", "retention.go", "roles.go", "seeds.go", "settle.go", "settlecost.go", "settled.go", "winner.go",
+	"seedcheck.go", "configuration.go", "estimate.go", "feasibility.go", "freshseeds.go", "noise.go", "otherseeds.go", "partranking.go", "population.go", "ranking.go",
+	"duplicatetrials.go", "retention.go", "roles.go", "seeds.go", "settle.go", "settlecost.go", "raceranking.go", "winner.go",
 }
 
 func TestRankingDoesNotDependOnText(t *testing.T) {

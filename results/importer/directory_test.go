@@ -14,7 +14,7 @@ import (
 	"swath/internal/testutil"
 )
 
-// `folder` writes files and returns their directory.
+// folder writes files and returns their directory.
 func folder(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "t")
@@ -45,7 +45,7 @@ func TestFoldersOfTools(t *testing.T) {
 			if err := os.Mkdir(dir, 0o755); err != nil {
 				t.Fatal(err)
 			}
-			if out, err := exec.CommandContext(t.Context(), program, filepath.Join("testdata", "make_folder.py"), tool, dir).CombinedOutput(); err != nil {
+			if out, err := exec.CommandContext(t.Context(), program, filepath.Join("testdata", "make_directory.py"), tool, dir).CombinedOutput(); err != nil {
 				t.Fatalf("%v\n%s", err, out)
 			}
 			want := `t: minimize loss
@@ -53,7 +53,7 @@ finished {"lr":0.1,"model/name":"vit"} loss[0]=1.1 loss[1]=0.6 val/acc[0]=0.9 va
 finished {"lr":0.01,"model/name":"vit"} loss[0]=1.01 loss[1]=0.51 val/acc[0]=0.99 val/acc[1]=0.99
 `
 			if got := importedFile(t, Options{Metrics: []string{"loss"}}, dir); got != want {
-				t.Errorf("the folder is\n%s, want\n%s", got, want)
+				t.Errorf("the directory is\n%s, want\n%s", got, want)
 			}
 		})
 	}
@@ -99,7 +99,7 @@ func TestFolders(t *testing.T) {
 	} {
 		dir := folder(t, c.files)
 		if got := strings.ReplaceAll(importedFile(t, Options{}, dir), dir, "t"); got != c.want {
-			t.Errorf("the folder %s is\n%s, want\n%s", c.name, got, c.want)
+			t.Errorf("the directory %s is\n%s, want\n%s", c.name, got, c.want)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // A check adds seeds to the leading configurations. They were selected for lucky results, so their means get worse, and the next
 // configuration, whose one result is nearly as lucky, would take the lead. It therefore stays behind them, unless it is significantly
-// better than the winner's added seeds, which no selection has biased. check_test.go measures the gain.
+// better than the winner's added seeds, which no selection has biased. seedcheck_test.go measures the gain.
 
 const (
 	// The suggested check repeats so many configurations, until each has so many seeds.

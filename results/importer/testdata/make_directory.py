@@ -1,4 +1,4 @@
-"""Has a tool write a folder of runs, as it does without a server: make_folder.py mlflow|wandb FOLDER."""
+"""Has a tool write a directory of runs, as it does without a server: make_directory.py mlflow|wandb DIR."""
 
 import os
 import sys
