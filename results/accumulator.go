@@ -14,7 +14,7 @@ type accumulator struct {
 	first        float64
 	sum, squares float64 // of the differences from first, so that equal numbers have a deviation of exactly 0
 	low, high    float64
-	all          []float64 // kept only for the median and the quartiles
+	values       []float64 // kept only for the median and the quartiles
 }
 
 // add adds a finite number. If keep is set, the number is stored for the median and the quartiles.
@@ -33,7 +33,7 @@ func (a *accumulator) add(v float64, keep bool) {
 	a.sum += d
 	a.squares += d * d
 	if keep {
-		a.all = append(a.all, v)
+		a.values = append(a.values, v)
 	}
 }
 
@@ -48,8 +48,8 @@ func (a *accumulator) sd() float64 {
 	return math.Sqrt(max(0, a.squares-a.sum/n*a.sum) / (n - 1))
 }
 
-// ofAll are the aggregates that need all numbers of a group.
-var ofAll = map[string]float64{"q1": 0.25, "median": 0.5, "q3": 0.75}
+// quantileAggregates are the aggregates that need all numbers of a group.
+var quantileAggregates = map[string]float64{"q1": 0.25, "median": 0.5, "q3": 0.75}
 
 // aggregates compute a number from the numbers of a group, which has at least one. The result is NaN if there
 // are too few numbers.
@@ -57,20 +57,20 @@ var aggregates = map[string]func(*accumulator) float64{
 	"count":  func(a *accumulator) float64 { return float64(cmp.Or(a.trials, a.count)) },
 	"mean":   (*accumulator).mean,
 	"sd":     (*accumulator).sd,
-	"ci":     func(a *accumulator) float64 { return halfOf(a.sd(), a.count) },
+	"ci":     func(a *accumulator) float64 { return intervalHalfWidth(a.sd(), a.count) },
 	"min":    func(a *accumulator) float64 { return a.low },
 	"max":    func(a *accumulator) float64 { return a.high },
-	"q1":     func(a *accumulator) float64 { return Quantile(a.all, ofAll["q1"]) },
-	"median": func(a *accumulator) float64 { return Quantile(a.all, ofAll["median"]) },
-	"q3":     func(a *accumulator) float64 { return Quantile(a.all, ofAll["q3"]) },
+	"q1":     func(a *accumulator) float64 { return Quantile(a.values, quantileAggregates["q1"]) },
+	"median": func(a *accumulator) float64 { return Quantile(a.values, quantileAggregates["median"]) },
+	"q3":     func(a *accumulator) float64 { return Quantile(a.values, quantileAggregates["q3"]) },
 }
 
 // Aggregates lists the functions of --agg.
 func Aggregates() []string { return slices.Sorted(maps.Keys(aggregates)) }
 
-// halfOf returns half the width of the 95 % confidence interval of the mean, by Student's t: the interval is
+// intervalHalfWidth returns half the width of the 95 % confidence interval of the mean, by Student's t: the interval is
 // mean ± ci. It assumes that the numbers are independent and about normally distributed.
-func halfOf(sd float64, count int) float64 {
+func intervalHalfWidth(sd float64, count int) float64 {
 	return CriticalT(float64(count-1), 1) * sd / math.Sqrt(float64(count))
 }
 

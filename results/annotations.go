@@ -9,21 +9,21 @@ import (
 
 // The columns of user annotations of trials. Tables show them if some trial has a mark.
 var (
-	tagsField = markField(columns.Tags, func(m sweeps.Annotation) string { return strings.Join(m.Tags, " ") })
-	noteField = markField(columns.Note, func(m sweeps.Annotation) string { return m.Note })
+	tagsField = annotationField(columns.Tags, func(m sweeps.Annotation) string { return strings.Join(m.Tags, " ") })
+	noteField = annotationField(columns.Note, func(m sweeps.Annotation) string { return m.Note })
 )
 
-// markField returns a column of marks. They come from the sweep, or else from the column that Gather made of them.
-func markField(name string, of func(sweeps.Annotation) string) field {
-	f := yielding(field{name: name, kind: text, mark: true, get: func(c Cursor) value {
+// annotationField returns a column of marks. They come from the sweep, or else from the column that Gather made of them.
+func annotationField(name string, of func(sweeps.Annotation) string) field {
+	f := asShadowable(field{name: name, kind: text, isAnnotation: true, get: func(c Cursor) value {
 		if c.source != nil {
 			return textValue(of(c.source.Marks[c.Index]))
 		}
 		return textValue(c.value(columns.Key{Name: name}).str)
 	}})
-	f.words = name == columns.Tags
-	if f.words {
-		f.note = "; a filter finds a tag as in \"" + sweeps.Star + "\" in " + name
+	f.isWordList = name == columns.Tags
+	if f.isWordList {
+		f.typeErrorNote = "; a filter finds a tag as in \"" + sweeps.Star + "\" in " + name
 	}
 	return f
 }
@@ -37,7 +37,7 @@ func wordsOf(v value) value {
 	return value{kind: list, ref: items}
 }
 
-// mark reads the trial's annotations.
-func (r *Row) mark(c Cursor) {
+// readAnnotations reads the trial's annotations.
+func (r *Row) readAnnotations(c Cursor) {
 	r.Tags, r.Note = strings.Fields(tagsField.get(c).str), noteField.get(c).str
 }

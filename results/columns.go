@@ -12,9 +12,9 @@ import (
 
 // Column is a column to print. Filters and sort keys use the same name for it.
 type Column struct {
-	field field
-	asked bool // the user named it
-	rank  int  // when a table that is too wide leaves the column out, see tabular.Column
+	field       field
+	isRequested bool // the user named it
+	rank        int  // when a table that is too wide leaves the column out, see tabular.Column
 }
 
 // The ranks of columns. A table that is too wide loses columns of the last rank first, and never the trial's
@@ -36,10 +36,10 @@ func (c Column) heading() string {
 	switch {
 	case c.field.key == (packed.Key{Name: packed.Trial}):
 		return trialID
-	case c.field.name == "index" && !c.asked:
+	case c.field.name == "index" && !c.isRequested:
 		return "trial"
-	case c.field.name == breaks && c.field.yields && !c.asked:
-		return violations
+	case c.field.name == breaksColumn && c.field.isShadowable && !c.isRequested:
+		return violationsColumn
 	}
 	return c.field.name
 }
@@ -56,7 +56,7 @@ func (c Column) Param() (name string, ok bool) {
 }
 
 // Text returns the trial's value in the column, as csv prints it.
-func (c Column) Text(at Cursor) string { return c.field.get(at).plain() }
+func (c Column) Text(at Cursor) string { return c.field.get(at).plainText() }
 
 // Hint says that a parameter or a metric has the column's name too, and how to name it; empty if there is none.
 func (c Column) Hint() string { return c.field.hint }
@@ -69,11 +69,11 @@ func ParseColumns(s string, fields Fields) ([]Column, error) {
 			columns = append(columns, AllColumns(fields)...)
 			continue
 		}
-		f, err := fields.expression(name)
+		f, err := fields.resolveExpression(name)
 		if err != nil {
 			return nil, invalidf("--columns: %w", err)
 		}
-		columns = append(columns, Column{field: f, asked: true, rank: min(len(columns), 1)})
+		columns = append(columns, Column{field: f, isRequested: true, rank: min(len(columns), 1)})
 	}
 	if len(columns) == 0 {
 		return nil, invalidf("--columns: no column is named")
@@ -92,61 +92,61 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 			columns = append(columns, c)
 		}
 	}
-	if fields.sweeps {
-		add(rankObjective, fixedColumns("sweep")...)
+	if fields.isMultiSweep {
+		add(rankObjective, builtinColumns("sweep")...)
 	}
-	add(rankObjective, fixedColumns("index")...)
-	add(rankState, fixedColumns("state")...)
+	add(rankObjective, builtinColumns("index")...)
+	add(rankState, builtinColumns("state")...)
 	for _, name := range fields.Varying() {
 		add(rankParam, fields.paramColumn(name))
 	}
-	if name := objective.Name; name != "" && fields.peaked[name] {
+	if name := objective.Name; name != "" && fields.bestDiffersFromLast[name] {
 		add(rankState, fields.metricColumn(name))
 		add(rankObjective, Column{field: bestField(name)})
 	} else if name != "" {
 		add(rankObjective, fields.metricColumn(name))
 	}
-	constant := fields.constant()
+	constant := fields.constantMetrics()
 	for _, name := range fields.metrics.list {
 		switch {
 		case name == objective.Name:
-		case slices.ContainsFunc(fields.limits, func(l sweeps.Limit) bool { return l.Metric == name }):
+		case slices.ContainsFunc(fields.constraints, func(l sweeps.Limit) bool { return l.Metric == name }):
 			add(rankObjective, fields.metricColumn(name))
 		case !slices.Contains(constant, name):
 			add(rankMetric, fields.metricColumn(name))
 		}
 	}
-	if f, is := fields.fixedField(breaks); is {
+	if f, is := fields.builtinField(breaksColumn); is {
 		add(rankState, Column{field: f})
 	}
-	add(rankMetric, fixedColumns("duration")...)
-	if fields.reused {
-		add(rankMetric, fixedColumns("reused_from")...)
+	add(rankMetric, builtinColumns("duration")...)
+	if fields.hasReusedTrials {
+		add(rankMetric, builtinColumns("reused_from")...)
 	}
-	if fields.codes {
+	if fields.hasMixedCode {
 		rank := rankObjective // within one sweep, it tells which results are outdated
-		if fields.sweeps {
+		if fields.isMultiSweep {
 			rank = rankMetric
 		}
-		add(rank, fixedColumns("code")...)
+		add(rank, builtinColumns("code")...)
 	}
-	if version, is := fields.fixedField(fileVersion); is {
+	if version, is := fields.builtinField(fileVersion); is {
 		add(rankState, Column{field: version})
 	}
-	return append(columns, fields.markColumns()...)
+	return append(columns, fields.annotationColumns()...)
 }
 
 // WithAllMetrics returns default columns with all metrics, the most relevant first. A narrow table drops parameters before them.
 func WithAllMetrics(columns []Column, fields Fields) []Column {
-	columns = slices.DeleteFunc(columns, func(c Column) bool { return c.rank == rankMetric && c.field.metric() != "" })
+	columns = slices.DeleteFunc(columns, func(c Column) bool { return c.rank == rankMetric && c.field.metricName() != "" })
 	for i := range columns {
 		if columns[i].rank != rankObjective {
 			columns[i].rank++
 		}
 	}
-	at := slices.IndexFunc(columns, func(c Column) bool { return c.field.duration })
+	at := slices.IndexFunc(columns, func(c Column) bool { return c.field.isDuration })
 	for _, name := range slices.Backward(sweeps.ByRelevance(fields.metrics.list)) {
-		if !slices.ContainsFunc(columns, func(c Column) bool { return c.field.metric() == name }) {
+		if !slices.ContainsFunc(columns, func(c Column) bool { return c.field.metricName() == name }) {
 			columns = slices.Insert(columns, at, Column{field: fields.metricColumn(name).field, rank: rankParam})
 		}
 	}
@@ -178,23 +178,23 @@ func Keeping(columns []Column, fields Fields, names string) []Column {
 // PlanColumns returns the columns of trials that have not run: the parameters that differ, by the sweep's file
 // or by the trials. same has the other parameters as name=value.
 func (d *Dataset) PlanColumns() (columns []Column, same []string) {
-	file, fields := d.sweep.File, d.observed()
-	columns = fixedColumns("index")
+	file, fields := d.sweep.File, d.observedFields()
+	columns = builtinColumns("index")
 	varying := append(Varying(file), fields.Varying()...)
 	for _, p := range file.Space.Parameters() {
 		if p.Distribution == spec.Derived { // the trials may agree in it, because they are the first ones only
 			varying = append(varying, p.Name)
 		}
 	}
-	first := &cells{}
-	first.move(nil, d.batches[0])
+	first := &batchReader{}
+	first.setBatch(nil, d.batches[0])
 	for _, name := range fields.params.list {
 		c := fields.paramColumn(name)
 		if slices.Contains(varying, name) {
 			c.rank = rankParam
 			columns = append(columns, c)
 		} else {
-			same = append(same, name+"="+tabular.Shorten(tabular.Clean(c.Text(first.at(0))), mostText))
+			same = append(same, name+"="+tabular.Shorten(tabular.Clean(c.Text(first.cursorAt(0))), maxTextWidth))
 		}
 	}
 	return columns, same
@@ -215,7 +215,7 @@ func WithCurve(columns []Column, fields Fields, metric string) []Column {
 	}
 	at := 0
 	for i, c := range columns {
-		if c.field.metric() == metric {
+		if c.field.metricName() == metric {
 			at = i + 1
 		}
 	}
@@ -226,10 +226,10 @@ func WithCurve(columns []Column, fields Fields, metric string) []Column {
 // AllColumns returns all columns, for export: every parameter, every metric, every best value.
 func AllColumns(fields Fields) []Column {
 	var columns []Column
-	if fields.sweeps {
-		columns = fixedColumns("sweep")
+	if fields.isMultiSweep {
+		columns = builtinColumns("sweep")
 	}
-	columns = append(columns, fixedColumns("trial", "index", "state")...)
+	columns = append(columns, builtinColumns("trial", "index", "state")...)
 	for _, name := range fields.params.list {
 		columns = append(columns, fields.paramColumn(name))
 	}
@@ -239,20 +239,20 @@ func AllColumns(fields Fields) []Column {
 	for _, name := range fields.best.list {
 		columns = append(columns, Column{field: bestField(name)})
 	}
-	if f, is := fields.fixedField(breaks); is {
+	if f, is := fields.builtinField(breaksColumn); is {
 		columns = append(columns, Column{field: f})
 	}
-	columns = append(columns, fixedColumns("attempts", "worker", "duration_s", "class", "error")...)
-	if fields.reused {
-		columns = append(columns, fixedColumns("reused_from")...)
+	columns = append(columns, builtinColumns("attempts", "worker", "duration_s", "class", "error")...)
+	if fields.hasReusedTrials {
+		columns = append(columns, builtinColumns("reused_from")...)
 	}
-	if fields.codes {
-		columns = append(columns, fixedColumns("code")...)
+	if fields.hasMixedCode {
+		columns = append(columns, builtinColumns("code")...)
 	}
-	if version, is := fields.fixedField(fileVersion); is {
+	if version, is := fields.builtinField(fileVersion); is {
 		columns = append(columns, Column{field: version})
 	}
-	return append(columns, fields.markColumns()...)
+	return append(columns, fields.annotationColumns()...)
 }
 
 // ColumnsFor returns the columns for a format: those that spec names, or the default of the format if spec is
@@ -270,20 +270,20 @@ func ColumnsFor(format Format, spec string, fields Fields, objective sweeps.Obje
 	}
 }
 
-// markColumns returns the columns of tags and notes, if some trial has any.
-func (f *Fields) markColumns() (columns []Column) {
+// annotationColumns returns the columns of tags and notes, if some trial has any.
+func (f *Fields) annotationColumns() (columns []Column) {
 	for _, mark := range []field{tagsField, noteField} {
-		if _, is := f.fixedField(mark.name); is && f.marked {
+		if _, is := f.builtinField(mark.name); is && f.hasAnnotations {
 			columns = append(columns, Column{field: mark, rank: rankMetric})
 		}
 	}
 	return columns
 }
 
-func fixedColumns(names ...string) []Column {
+func builtinColumns(names ...string) []Column {
 	columns := make([]Column, 0, len(names))
 	for _, name := range names {
-		if f, ok := fixedField(name); ok {
+		if f, ok := builtinField(name); ok {
 			columns = append(columns, Column{field: f})
 		}
 	}
@@ -292,17 +292,17 @@ func fixedColumns(names ...string) []Column {
 
 // paramColumn names the column as a user has to name it: by the bare name, unless that means another column.
 func (f *Fields) paramColumn(name string) Column {
-	got := f.paramField(name)
-	if _, hidden := f.fixedField(name); hidden {
-		got.name = spell(nsParams, name)
+	resolved := f.paramField(name)
+	if _, hidden := f.builtinField(name); hidden {
+		resolved.name = qualifiedName(nsParams, name)
 	}
-	return Column{field: got}
+	return Column{field: resolved}
 }
 
 func (f *Fields) metricColumn(name string) Column {
-	got := metricField(name)
-	if _, hidden := f.fixedField(name); hidden || f.params.has[name] {
-		got.name = spell(nsMetrics, name)
+	resolved := metricField(name)
+	if _, hidden := f.builtinField(name); hidden || f.params.has[name] {
+		resolved.name = qualifiedName(nsMetrics, name)
 	}
-	return Column{field: got}
+	return Column{field: resolved}
 }

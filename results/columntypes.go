@@ -43,17 +43,17 @@ func (c Column) Value(at Cursor) any {
 	}
 	switch t := c.Type(); {
 	case t == Bool && v.kind == boolean:
-		return v.truth()
+		return v.isTrue()
 	case t == Int && v.kind == integer:
 		return v.bits
-	case t == Float && v.kind.number():
+	case t == Float && v.kind.isNumber():
 		return v.float()
 	case t == Time:
 		if t, err := time.Parse(time.RFC3339, v.str); err == nil {
 			return t
 		}
 	case t == Text:
-		return v.plain()
+		return v.plainText()
 	}
 	return nil // the trial was added after the types were observed
 }
@@ -62,10 +62,10 @@ func (c Column) Value(at Cursor) any {
 // infinity.
 func (c Column) Plain(at Cursor) any {
 	v := c.field.get(at)
-	if v.kind == float && !finite(v.float()) {
+	if v.kind == float && !isFinite(v.float()) {
 		return nil
 	}
-	return plainOf(v)
+	return toParamValue(v)
 }
 
 // ParamColumns returns the columns of the parameters.
@@ -79,5 +79,5 @@ func ParamColumns(fields Fields) []Column {
 
 // ExportColumns returns all columns, and the columns with the start and end of each trial.
 func ExportColumns(fields Fields) []Column {
-	return append(AllColumns(fields), fixedColumns(columns.Started, columns.Ended)...)
+	return append(AllColumns(fields), builtinColumns(columns.Started, columns.Ended)...)
 }

@@ -10,10 +10,10 @@ import (
 // node is a compiled expression. Unless it is a comparison, it evaluates to missing if a value that it needs is
 // missing. Any node evaluates to a fault if a value that it needs is a fault.
 type node struct {
-	kind kind // of its results, apart from missing and fault
-	eval func(Cursor) value
-	name string // of a field; empty for anything else
-	note string // see field.note
+	kind          kind // of its results, apart from missing and fault
+	eval          func(Cursor) value
+	name          string // of a field; empty for anything else
+	typeErrorNote string // see field.typeErrorNote
 }
 
 // String names the node for messages about its kind.
@@ -24,116 +24,116 @@ func (n node) String() string {
 	return n.name + " (" + n.kind.String() + ")"
 }
 
-func constant(v value) node {
+func constantNode(v value) node {
 	return node{kind: v.kind, eval: func(Cursor) value { return v }}
 }
 
 func (c *compiler) compile(n ast.Node) (node, error) {
-	c.size++
-	if c.size > maxNodes {
+	c.nodeCount++
+	if c.nodeCount > maxNodes {
 		return node{}, invalidf("filter: the expression is too complicated")
 	}
 	switch n := n.(type) {
 	case *ast.NilNode:
-		return constant(value{}), nil
+		return constantNode(value{}), nil
 	case *ast.BoolNode:
-		return constant(boolValue(n.Value)), nil
+		return constantNode(boolValue(n.Value)), nil
 	case *ast.IntegerNode:
-		return constant(intValue(int64(n.Value))), nil
+		return constantNode(intValue(int64(n.Value))), nil
 	case *ast.FloatNode:
-		return constant(floatValue(n.Value)), nil
+		return constantNode(floatValue(n.Value)), nil
 	case *ast.StringNode:
-		return constant(textValue(n.Value)), nil
+		return constantNode(textValue(n.Value)), nil
 	case *ast.IdentifierNode:
-		return c.name(n)
+		return c.compileName(n)
 	case *ast.MemberNode:
-		return c.member(n)
+		return c.compileMember(n)
 	case *ast.ChainNode:
 		return c.compile(n.Node)
 	case *ast.UnaryNode:
-		return c.unary(n)
+		return c.compileUnary(n)
 	case *ast.BinaryNode:
-		return c.binary(n)
+		return c.compileBinary(n)
 	case *ast.ConditionalNode:
-		return c.conditional(n)
+		return c.compileConditional(n)
 	case *ast.ArrayNode:
-		return c.array(n)
+		return c.compileArray(n)
 	case *ast.BuiltinNode:
-		return c.call(n, n.Name, n.Arguments)
+		return c.compileCall(n, n.Name, n.Arguments)
 	case *ast.CallNode:
 		switch callee := n.Callee.(type) {
 		case *ast.IdentifierNode:
-			return c.call(n, callee.Value, n.Arguments)
+			return c.compileCall(n, callee.Value, n.Arguments)
 		case *ast.MemberNode:
-			return c.method(n, callee)
+			return c.compileMethodCall(n, callee)
 		}
 	}
 	return node{}, c.errorAt(n.Location(), "this is not available in a filter; a filter compares parameters and metrics, as in: lr < 0.01 and state == \"finished\"")
 }
 
-func (c *compiler) name(n *ast.IdentifierNode) (node, error) {
+func (c *compiler) compileName(n *ast.IdentifierNode) (node, error) {
 	if isNil(n) {
-		return constant(value{}), nil
+		return constantNode(value{}), nil
 	}
-	f, err := c.fields.bare(n.Value)
+	f, err := c.fields.resolveBareName(n.Value)
 	if err != nil {
-		if meant := c.spelling(n); meant != "" {
-			return node{}, c.errorAt(n.Location(), "unknown name %q; write %s", n.Value, meant)
+		if suggestion := c.suggestQuotedName(n); suggestion != "" {
+			return node{}, c.errorAt(n.Location(), "unknown name %q; write %s", n.Value, suggestion)
 		}
 		return node{}, c.errorAt(n.Location(), "%w", err)
 	}
-	return c.field(f), nil
+	return c.fieldNode(f), nil
 }
 
-func (c *compiler) field(f field) node {
+func (c *compiler) fieldNode(f field) node {
 	if f.hint != "" {
 		c.hints = append(c.hints, f.hint)
 	}
-	c.read = append(c.read, f)
-	if f.words {
-		return node{kind: list, eval: func(r Cursor) value { return wordsOf(f.get(r)) }, name: f.name, note: f.note}
+	c.usedFields = append(c.usedFields, f)
+	if f.isWordList {
+		return node{kind: list, eval: func(r Cursor) value { return wordsOf(f.get(r)) }, name: f.name, typeErrorNote: f.typeErrorNote}
 	}
-	return node{kind: f.kind, eval: f.get, name: f.name, note: f.note}
+	return node{kind: f.kind, eval: f.get, name: f.name, typeErrorNote: f.typeErrorNote}
 }
 
-// spaced returns how to write a name with spaces that the expression has bare, such as Val Acc; empty if it has none.
-func (c *compiler) spaced() string {
-	return c.spellFirst(func(ns, name string) bool {
-		return strings.Contains(name, " ") && strings.Contains(c.source, name) && !strings.Contains(c.source, spell(ns, name))
+// suggestNameWithSpaces returns how to write a name with spaces that the expression has bare, such as Val Acc; empty if it has none.
+func (c *compiler) suggestNameWithSpaces() string {
+	return c.firstQualifiedName(func(ns, name string) bool {
+		return strings.Contains(name, " ") && strings.Contains(c.source, name) && !strings.Contains(c.source, qualifiedName(ns, name))
 	})
 }
 
-// spelling returns how to write a name that is not an identifier, such as val/loss. Written bare, it was parsed
+// suggestQuotedName returns how to write a name that is not an identifier, such as val/loss. Written bare, it was parsed
 // as an expression.
-func (c *compiler) spelling(n *ast.IdentifierNode) string {
+func (c *compiler) suggestQuotedName(n *ast.IdentifierNode) string {
 	at := min(n.Location().From, len([]rune(c.source)))
 	rest := string([]rune(c.source)[at:])
-	return c.spellFirst(func(_, name string) bool { return strings.HasPrefix(rest, name) && !path.MatchString(name) })
+	return c.firstQualifiedName(func(_, name string) bool { return strings.HasPrefix(rest, name) && !dottedIdentifier.MatchString(name) })
 }
 
-// spellFirst returns how to write the first parameter or metric that is meant; empty if none is.
-func (c *compiler) spellFirst(meant func(ns, name string) bool) string {
+// firstQualifiedName returns how to write the first parameter or metric that is meant; empty if none is.
+func (c *compiler) firstQualifiedName(matches func(ns, name string) bool) string {
 	for _, list := range []struct {
 		ns    string
 		names []string
 	}{{nsParams, c.fields.params.list}, {nsMetrics, c.fields.metrics.list}} {
 		for _, name := range list.names {
-			if meant(list.ns, name) {
-				return spell(list.ns, name)
+			if matches(list.ns, name) {
+				return qualifiedName(list.ns, name)
 			}
 		}
 	}
 	return ""
 }
 
-// member resolves a.b["c"] as one name, and x[0] as an element of a list.
-func (c *compiler) member(n *ast.MemberNode) (node, error) {
-	if segments := segmentsOf(n); segments != nil {
+// compileMember resolves a.b["c"] as one name, and x[0] as an element of a list.
+func (c *compiler) compileMember(n *ast.MemberNode) (node, error) {
+	if segments := nameSegments(n); segments != nil {
 		f, err := c.resolve(segments)
 		if err != nil {
-			return node{}, c.errorAt(start(n), "%w", err)
+			return node{}, c.errorAt(startLocation(n), "%w", err)
 		}
-		return c.field(f), nil
+		return c.fieldNode(f), nil
 	}
 	base, err := c.compile(n.Node)
 	if err != nil {
@@ -143,12 +143,12 @@ func (c *compiler) member(n *ast.MemberNode) (node, error) {
 	if err != nil {
 		return node{}, err
 	}
-	if !base.kind.comparable(list) || !index.kind.comparable(integer) {
+	if !base.kind.isComparableTo(list) || !index.kind.isComparableTo(integer) {
 		return node{}, c.errorAt(n.Location(), "%s cannot be indexed with %s", base, index)
 	}
 	return node{kind: unknown, eval: func(r Cursor) value {
 		list, i := base.eval(r), index.eval(r)
-		if v, ok := absent(list, i); ok {
+		if v, ok := faultOrMissing(list, i); ok {
 			return v
 		}
 		items := list.items()
@@ -163,17 +163,17 @@ func (c *compiler) member(n *ast.MemberNode) (node, error) {
 	}}, nil
 }
 
-// method resolves loss.at(5).
-func (c *compiler) method(n *ast.CallNode, callee *ast.MemberNode) (node, error) {
-	segments := segmentsOf(&ast.MemberNode{Node: callee.Node, Property: callee.Property})
+// compileMethodCall resolves loss.at(5).
+func (c *compiler) compileMethodCall(n *ast.CallNode, callee *ast.MemberNode) (node, error) {
+	segments := nameSegments(&ast.MemberNode{Node: callee.Node, Property: callee.Property})
 	if len(segments) < 2 {
 		return node{}, c.errorAt(n.Location(), "only a metric has values at steps, as in loss.at(5)")
 	}
 	var args []string
 	for _, arg := range n.Arguments {
-		if v, ok := literal(arg); ok {
-			args = append(args, valueOf(v).plain())
-		} else if name := segmentsOf(arg); name != nil {
+		if v, ok := literalValue(arg); ok {
+			args = append(args, valueOf(v).plainText())
+		} else if name := nameSegments(arg); name != nil {
 			args = append(args, strings.Join(name, "."))
 		} else {
 			return node{}, c.errorAt(arg.Location(), "the step must be a constant, as in loss.at(5)")
@@ -182,24 +182,24 @@ func (c *compiler) method(n *ast.CallNode, callee *ast.MemberNode) (node, error)
 	segments[len(segments)-1] += "(" + strings.Join(args, ", ") + ")"
 	f, err := c.resolve(segments)
 	if err != nil {
-		return node{}, c.errorAt(start(n), "%w", err)
+		return node{}, c.errorAt(startLocation(n), "%w", err)
 	}
-	return c.field(f), nil
+	return c.fieldNode(f), nil
 }
 
-// segmentsOf returns the segments of a chain of names, or nil for other expressions.
-func segmentsOf(n ast.Node) []string {
+// nameSegments returns the segments of a chain of names, or nil for other expressions.
+func nameSegments(n ast.Node) []string {
 	switch n := n.(type) {
 	case *ast.IdentifierNode:
 		return []string{n.Value}
 	case *ast.ChainNode:
-		return segmentsOf(n.Node)
+		return nameSegments(n.Node)
 	case *ast.MemberNode:
 		property, ok := n.Property.(*ast.StringNode)
 		if !ok || n.Method {
 			return nil
 		}
-		if base := segmentsOf(n.Node); base != nil {
+		if base := nameSegments(n.Node); base != nil {
 			return append(base, property.Value)
 		}
 	}
@@ -208,13 +208,13 @@ func segmentsOf(n ast.Node) []string {
 
 func (c *compiler) resolve(segments []string) (field, error) {
 	if slices.Contains(namespaces, segments[0]) {
-		return c.fields.qualified(segments[0], strings.Join(segments[1:], "."))
+		return c.fields.resolveQualifiedName(segments[0], strings.Join(segments[1:], "."))
 	}
-	return c.fields.bare(strings.Join(segments, "."))
+	return c.fields.resolveBareName(strings.Join(segments, "."))
 }
 
-func (c *compiler) conditional(n *ast.ConditionalNode) (node, error) {
-	cond, err := c.truth(n.Cond)
+func (c *compiler) compileConditional(n *ast.ConditionalNode) (node, error) {
+	cond, err := c.compileBoolean(n.Cond)
 	if err != nil {
 		return node{}, err
 	}
@@ -226,12 +226,12 @@ func (c *compiler) conditional(n *ast.ConditionalNode) (node, error) {
 	if err != nil {
 		return node{}, err
 	}
-	return node{kind: join(yes.kind, no.kind), eval: func(r Cursor) value {
+	return node{kind: commonKind(yes.kind, no.kind), eval: func(r Cursor) value {
 		v := cond.eval(r)
 		switch {
 		case v.kind == fault:
 			return v
-		case v.truth():
+		case v.isTrue():
 			return yes.eval(r)
 		default:
 			return no.eval(r)
@@ -239,34 +239,34 @@ func (c *compiler) conditional(n *ast.ConditionalNode) (node, error) {
 	}}, nil
 }
 
-// join returns the static kind of an expression that gives either a or b.
-func join(a, b kind) kind {
+// commonKind returns the static kind of an expression that gives either a or b.
+func commonKind(a, b kind) kind {
 	switch {
 	case a == b || b == missing:
 		return a
 	case a == missing:
 		return b
-	case a.number() && b.number():
+	case a.isNumber() && b.isNumber():
 		return float
 	default:
 		return unknown
 	}
 }
 
-func (c *compiler) array(n *ast.ArrayNode) (node, error) {
+func (c *compiler) compileArray(n *ast.ArrayNode) (node, error) {
 	items := make([]any, len(n.Nodes))
 	for i, item := range n.Nodes {
-		v, ok := literal(item)
+		v, ok := literalValue(item)
 		if !ok {
 			return node{}, c.errorAt(item.Location(), "a list in a filter holds constants only, as in: heads in [2, 4] or state in [\"failed\", \"running\"]")
 		}
 		items[i] = v
 	}
-	return constant(value{kind: list, ref: items}), nil
+	return constantNode(value{kind: list, ref: items}), nil
 }
 
-// literal returns the value of a constant, possibly negative, possibly a list.
-func literal(n ast.Node) (any, bool) {
+// literalValue returns the value of a constant, possibly negative, possibly a list.
+func literalValue(n ast.Node) (any, bool) {
 	switch n := n.(type) {
 	case *ast.NilNode:
 		return nil, true
@@ -281,7 +281,7 @@ func literal(n ast.Node) (any, bool) {
 	case *ast.ArrayNode:
 		items := make([]any, len(n.Nodes))
 		for i, item := range n.Nodes {
-			v, ok := literal(item)
+			v, ok := literalValue(item)
 			if !ok {
 				return nil, false
 			}
@@ -289,7 +289,7 @@ func literal(n ast.Node) (any, bool) {
 		}
 		return items, true
 	case *ast.UnaryNode:
-		v, ok := literal(n.Node)
+		v, ok := literalValue(n.Node)
 		if !ok || (n.Operator != "-" && n.Operator != "+") {
 			return nil, false
 		}
@@ -309,8 +309,8 @@ func literal(n ast.Node) (any, bool) {
 	return nil, false
 }
 
-// absent returns the first fault among the values, or else missing if one is missing. It reports whether there was either.
-func absent(vs ...value) (value, bool) {
+// faultOrMissing returns the first fault among the values, or else missing if one is missing. It reports whether there was either.
+func faultOrMissing(vs ...value) (value, bool) {
 	gone := false
 	for _, v := range vs {
 		switch v.kind {

@@ -35,19 +35,19 @@ func DifferentLimits(files ...*spec.Spec) string {
 	return "the sweeps have different metric constraints, so none is applied"
 }
 
-// breaks is the column that names the limits which a trial breaks. Sweeps without limits do not show it.
-const breaks = "breaks"
+// breaksColumn is the column that names the limits which a trial breaks. Sweeps without limits do not show it.
+const breaksColumn = "breaks"
 
-// violations is the heading of that column in tables, and an alias of its name.
-const violations = "violations"
+// violationsColumn is the heading of that column in tables, and an alias of its name.
+const violationsColumn = "violations"
 
-// breaksField is the column.
-var breaksField = yielding(field{name: breaks, kind: text, get: func(c Cursor) value { return textValue(strings.Join(c.broken(), ", ")) }})
+// violationsField is the column.
+var violationsField = asShadowable(field{name: breaksColumn, kind: text, get: func(c Cursor) value { return textValue(strings.Join(c.violatedConstraints(), ", ")) }})
 
-// broken names the constraints that the trial violates.
-func (c Cursor) broken() []string {
+// violatedConstraints names the constraints that the trial violates.
+func (c Cursor) violatedConstraints() []string {
 	state, class := c.value(columns.Key{Name: columns.State}).str, c.value(columns.Key{Name: columns.Class}).str
-	return c.objectives.Limits.Broken(c.last, ranToEnd(sweeps.TrialState(state), sweeps.Class(class)))
+	return c.objectives.Limits.Broken(c.lastValue, ranToEnd(sweeps.TrialState(state), sweeps.Class(class)))
 }
 
 // ranToEnd reports whether a trial had the chance to report all metrics, so that a missing one violates its constraint. Other trials
@@ -56,8 +56,8 @@ func ranToEnd(state sweeps.TrialState, class sweeps.Class) bool {
 	return state == sweeps.TrialFinished && class != sweeps.ClassStopped
 }
 
-// last returns the last value of a metric; NaN if the trial has none.
-func (c Cursor) last(metric string) float64 {
+// lastValue returns the last value of a metric; NaN if the trial has none.
+func (c Cursor) lastValue(metric string) float64 {
 	return c.value(columns.Key{Space: columns.Last, Name: metric}).floatOrNaN()
 }
 
@@ -65,42 +65,42 @@ func (c Cursor) last(metric string) float64 {
 func (c Cursor) metricRange(metric string) (last, low, high float64) {
 	low = c.value(columns.Key{Space: columns.Min, Name: metric}).floatOrNaN()
 	high = c.value(columns.Key{Space: columns.Max, Name: metric}).floatOrNaN()
-	return c.last(metric), low, high
+	return c.lastValue(metric), low, high
 }
 
 // byViolation sorts trials that keep the limits before the others, and the others by how far they break them.
-var byViolation = sortKey{field: field{name: breaks, kind: float, get: func(c Cursor) value {
-	if c.abandoned() {
+var byViolation = sortKey{field: field{name: breaksColumn, kind: float, get: func(c Cursor) value {
+	if c.isFailedOrCancelled() {
 		return floatValue(math.NaN())
 	}
-	return floatValue(c.objectives.Limits.Violation(c.last))
+	return floatValue(c.objectives.Limits.Violation(c.lastValue))
 }}}
 
-// byLimits reports whether the order begins with the trials that keep the limits.
-func (o Order) byLimits() bool {
-	return len(o.keys) > 1 && o.keys[0].field.name == breaks && o.keys[0].field.kind == float
+// sortsFeasibleFirst reports whether the order begins with the trials that keep the limits.
+func (o Order) sortsFeasibleFirst() bool {
+	return len(o.keys) > 1 && o.keys[0].field.name == breaksColumn && o.keys[0].field.kind == float
 }
 
-// narrowToLimits leaves out trials that break a limit, as far as whole columns show it.
-func narrowToLimits(c *cells, places []uint32) []uint32 {
+// narrowToFeasible leaves out trials that break a limit, as far as whole columns show it.
+func narrowToFeasible(c *batchReader, places []uint32) []uint32 {
 	for _, l := range c.objectives.Limits {
-		o := c.find(columns.Key{Space: columns.Last, Name: l.Metric})
+		o := c.column(columns.Key{Space: columns.Last, Name: l.Metric})
 		if o.column == nil {
 			return places[:0]
 		}
-		within := span{math.Inf(-1), l.Bound}
+		within := numberRange{math.Inf(-1), l.Bound}
 		if l.Least {
-			within = span{l.Bound, math.Inf(1)}
+			within = numberRange{l.Bound, math.Inf(1)}
 		}
-		if o.measured() {
-			places = within.narrow(o.floats(), places)
+		if o.isFloat() {
+			places = within.filterRows(o.floats(), places)
 		}
 	}
 	return places
 }
 
-// bestFirst is the order of trials from the best to the worst.
-func (a *Answer) bestFirst() Order {
+// bestFirstOrder is the order of trials from the best to the worst.
+func (a *Answer) bestFirstOrder() Order {
 	o := ObjectiveOrder(a.Objective)
 	if len(o.keys) > 0 && len(a.objectives.Limits) > 0 {
 		o.keys = slices.Insert(o.keys, 0, byViolation)
@@ -111,8 +111,8 @@ func (a *Answer) bestFirst() Order {
 // Broken lists the constraints that the trial violates, for display.
 func (r *Row) Broken() string { return "violates " + strings.Join(r.Breaks, ", ") }
 
-// limit records which metric constraints the trial violates, and which ones it has recovered from.
-func (r *Row) limit(list sweeps.Limits, values func(metric string) (last, low, high float64)) {
+// checkConstraints records which metric constraints the trial violates, and which ones it has recovered from.
+func (r *Row) checkConstraints(list sweeps.Limits, values func(metric string) (last, low, high float64)) {
 	if len(list) == 0 {
 		return
 	}

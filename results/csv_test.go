@@ -15,7 +15,7 @@ func TestCSVFields(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.Flush()
-		if got := string(appendField(nil, s)) + "\n"; got != b.String() {
+		if got := string(appendCSVField(nil, s)) + "\n"; got != b.String() {
 			t.Errorf("%q is written as %q, want %q", s, got, b.String())
 		}
 	}

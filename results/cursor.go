@@ -11,36 +11,36 @@ import (
 
 // Cursor points at a trial in a batch. Filters, orders and columns read the trial's values through it.
 type Cursor struct {
-	*cells
-	place int   // in the batch
+	*batchReader
+	row   int   // in the batch
 	Index int64 // of the trial
 }
 
-// cells reads the values of a batch of trials. A column is read when the first trial needs it, so a question
+// batchReader reads the values of a batch of trials. A column is read when the first trial needs it, so a question
 // costs only the columns that it names.
-type cells struct {
-	batch      *columns.Batch // nil if no trial has values; open then shows which columns were asked for
-	source     *Source        // the source of the batch; nil for a gathered batch
-	first      int64          // index of the batch's first trial
-	dense      bool           // the indices have no gaps
-	turn       int            // number of the batch, counted by move
-	objectives Objectives
-	now        time.Time
-	open       []openColumn
-	next       int // index in open of the column that is probably read next: all rows are read in the same order of columns
-	err        error
+type batchReader struct {
+	batch       *columns.Batch // nil if no trial has values; open then shows which columns were asked for
+	source      *Source        // the source of the batch; nil for a gathered batch
+	firstIndex  int64          // index of the batch's first trial
+	dense       bool           // the indices have no gaps
+	batchNumber int            // number of the batch, counted by move
+	objectives  Objectives
+	now         time.Time
+	openColumns []openColumn
+	next        int // index in open of the column that is probably read next: all rows are read in the same order of columns
+	err         error
 }
 
 // openColumn is a column that was read.
 type openColumn struct {
-	key    columns.Key
-	turn   int             // the turn that column belongs to
-	column *columns.Column // nil if no trial has a value
-	dict   []value         // the values that the column's codes stand for
-	memory *columns.Column // an earlier column, whose memory is reused
+	key         columns.Key
+	batchNumber int             // the turn that column belongs to
+	column      *columns.Column // nil if no trial has a value
+	dict        []value         // the values that the column's codes stand for
+	buffer      *columns.Column // an earlier column, whose memory is reused
 	// The results of floats and codes. They are valid if hasFloats and hasCodes are set.
 	numbers             []float64
-	places              []uint32
+	rowCodes            []uint32
 	hasFloats, hasCodes bool
 }
 
@@ -55,13 +55,13 @@ func (o *openColumn) floats() []float64 {
 // codes returns the codes of all trials of the batch, as columns.Column.Codes does.
 func (o *openColumn) codes() []uint32 {
 	if !o.hasCodes {
-		o.places, o.hasCodes = o.column.Codes(o.places[:0]), true
+		o.rowCodes, o.hasCodes = o.column.Codes(o.rowCodes[:0]), true
 	}
-	return o.places
+	return o.rowCodes
 }
 
-// measured reports whether the column has numbers that are not all whole.
-func (o *openColumn) measured() bool {
+// isFloat reports whether the column has numbers that are not all whole.
+func (o *openColumn) isFloat() bool {
 	if o.column == nil {
 		return false
 	}
@@ -69,18 +69,18 @@ func (o *openColumn) measured() bool {
 	return numbers && !whole
 }
 
-// move moves to another batch.
-func (c *cells) move(source *Source, batch *columns.Batch) {
+// setBatch moves to another batch.
+func (c *batchReader) setBatch(source *Source, batch *columns.Batch) {
 	c.source, c.batch = source, batch
 	first, last := batch.Range()
-	c.first, c.dense = first, last-first+1 == int64(batch.Rows())
-	c.turn++
+	c.firstIndex, c.dense = first, last-first+1 == int64(batch.Rows())
+	c.batchNumber++
 	c.next = 0
 }
 
-// at returns a cursor at a place in the batch.
-func (c *cells) at(place int) Cursor {
-	at := Cursor{c, place, c.first + int64(place)}
+// cursorAt returns a cursor at a place in the batch.
+func (c *batchReader) cursorAt(place int) Cursor {
+	at := Cursor{c, place, c.firstIndex + int64(place)}
 	if !c.dense {
 		at.Index = at.value(columns.Key{Name: columns.Index}).bits
 	}
@@ -93,33 +93,33 @@ const (
 	bestStepSpace
 )
 
-// find returns a column.
-func (c *cells) find(k columns.Key) *openColumn {
-	if c.next >= len(c.open) || c.open[c.next].key != k {
-		c.next = slices.IndexFunc(c.open, func(o openColumn) bool { return o.key == k })
+// column returns a column.
+func (c *batchReader) column(k columns.Key) *openColumn {
+	if c.next >= len(c.openColumns) || c.openColumns[c.next].key != k {
+		c.next = slices.IndexFunc(c.openColumns, func(o openColumn) bool { return o.key == k })
 		if c.next < 0 {
-			c.next = len(c.open)
-			c.open = append(c.open, openColumn{key: k, turn: -1})
+			c.next = len(c.openColumns)
+			c.openColumns = append(c.openColumns, openColumn{key: k, batchNumber: -1})
 		}
 	}
-	o := &c.open[c.next]
+	o := &c.openColumns[c.next]
 	c.next++
-	if o.turn != c.turn {
-		c.read(o)
+	if o.batchNumber != c.batchNumber {
+		c.loadColumn(o)
 	}
 	return o
 }
 
-// read reads a column of the batch.
-func (c *cells) read(o *openColumn) {
-	o.turn = c.turn
+// loadColumn reads a column of the batch.
+func (c *batchReader) loadColumn(o *openColumn) {
+	o.batchNumber = c.batchNumber
 	o.column = nil
 	o.dict = o.dict[:0]
 	o.hasFloats, o.hasCodes = false, false
 	if c.batch == nil {
 		return
 	}
-	column, err := c.batch.Column(c.real(o.key), o.memory)
+	column, err := c.batch.Column(c.storedKey(o.key), o.buffer)
 	if err != nil {
 		c.err = cmp.Or(c.err, err)
 		return
@@ -127,23 +127,23 @@ func (c *cells) read(o *openColumn) {
 	if column == nil {
 		return
 	}
-	o.column, o.memory = column, column
+	o.column, o.buffer = column, column
 	for _, v := range column.Dictionary {
 		o.dict = append(o.dict, valueOf(v))
 	}
 }
 
-// real returns the key under which the batch has the column.
-func (c *cells) real(k columns.Key) columns.Key {
+// storedKey returns the key under which the batch has the column.
+func (c *batchReader) storedKey(k columns.Key) columns.Key {
 	if k.Space >= bestSpace {
-		k.Space = c.spaceOf(k.Name, k.Space == bestStepSpace)
+		k.Space = c.bestValueSpace(k.Name, k.Space == bestStepSpace)
 	}
 	return k
 }
 
-// spaceOf returns the space of a metric's best values, or of their steps. Without a goal for the metric, it is
+// bestValueSpace returns the space of a metric's best values, or of their steps. Without a goal for the metric, it is
 // a space without columns.
-func (c *cells) spaceOf(metric string, step bool) columns.Space {
+func (c *batchReader) bestValueSpace(metric string, step bool) columns.Space {
 	goal, ok := c.objectives.Goals[metric]
 	space := columns.Min
 	switch {
@@ -160,49 +160,49 @@ func (c *cells) spaceOf(metric string, step bool) columns.Space {
 
 // value reads a cell; it is missing if the trial has no value.
 func (c Cursor) value(k columns.Key) value {
-	o := c.find(k)
+	o := c.column(k)
 	if o.column == nil {
 		return value{}
 	}
 	if o.column.Coded() {
-		if code := o.column.Code(c.place); code >= 0 && code < len(o.dict) {
+		if code := o.column.Code(c.row); code >= 0 && code < len(o.dict) {
 			return o.dict[code]
 		}
 		return value{}
 	}
 	switch numbers, whole := o.column.Numeric(); {
 	case whole:
-		if v, ok := o.column.Int(c.place); ok {
+		if v, ok := o.column.Int(c.row); ok {
 			return intValue(v)
 		}
 	case numbers:
-		if v, ok := o.column.Float(c.place); ok {
+		if v, ok := o.column.Float(c.row); ok {
 			return floatValue(v)
 		}
 	default:
-		return textValue(o.column.Text(c.place))
+		return textValue(o.column.Text(c.row))
 	}
 	return value{}
 }
 
-// code returns the same code for trials of a batch with the same value, and -1 for trials without a value. It
+// dictionaryCode returns the same code for trials of a batch with the same value, and -1 for trials without a value. It
 // reports false for a column without codes.
-func (c Cursor) code(k columns.Key) (int, bool) {
+func (c Cursor) dictionaryCode(k columns.Key) (int, bool) {
 	if k == (columns.Key{}) {
 		return 0, false
 	}
-	switch o := c.find(k); {
+	switch o := c.column(k); {
 	case o.column == nil:
 		return -1, true
 	case o.column.Coded():
-		return o.column.Code(c.place), true
+		return o.column.Code(c.row), true
 	default:
 		return 0, false
 	}
 }
 
-// time reads a time; zero if the trial has none yet.
-func (c Cursor) time(name string) time.Time {
+// timeValue reads a time; zero if the trial has none yet.
+func (c Cursor) timeValue(name string) time.Time {
 	if v := c.value(columns.Key{Name: name}); v.kind == integer {
 		return time.Unix(0, v.bits).UTC()
 	}
@@ -211,12 +211,12 @@ func (c Cursor) time(name string) time.Time {
 
 // duration is how long the latest attempt ran.
 func (c Cursor) duration() time.Duration {
-	t := sweeps.Trial{Started: c.time(columns.Started), Ended: c.time(columns.Ended)}
+	t := sweeps.Trial{Started: c.timeValue(columns.Started), Ended: c.timeValue(columns.Ended)}
 	return max(0, t.Duration(c.now)) // the clocks of worker and coordinator may differ
 }
 
-// stopped reports whether the trial was stopped early, and the last step at which it reported a metric with a goal.
-func (c Cursor) stopped() (step int64, is bool) {
+// earlyStopStep reports whether the trial was stopped early, and the last step at which it reported a metric with a goal.
+func (c Cursor) earlyStopStep() (step int64, is bool) {
 	for name := range c.objectives.Goals {
 		step = max(step, c.value(columns.Key{Space: columns.LastStep, Name: name}).bits)
 	}
@@ -232,10 +232,10 @@ func EachRow(objectives Objectives, b *columns.Batch, now time.Time, fn func(Cur
 
 // EachRowOf is EachRow for a batch of a sweep's records. The marks of the trials come from the sweep.
 func EachRowOf(sweep *Source, objectives Objectives, b *columns.Batch, now time.Time, fn func(Cursor) bool) error {
-	c := &cells{objectives: objectives, now: now}
-	c.move(sweep, b)
+	c := &batchReader{objectives: objectives, now: now}
+	c.setBatch(sweep, b)
 	for place := range b.Rows() {
-		if !fn(c.at(place)) {
+		if !fn(c.cursorAt(place)) {
 			break
 		}
 	}

@@ -37,8 +37,8 @@ const (
 	OfStart    = "start"     // when the latest attempt started, in nanoseconds since 1970
 )
 
-// mostAtBest is how many curves are read for the columns of metrics at the best step.
-const mostAtBest = 4000
+// maxCurvesAtBestStep is how many curves are read for the columns of metrics at the best step.
+const maxCurvesAtBestStep = 4000
 
 // Dataset has the trials of a sweep or of several, for a program that draws them. It answers repeated questions, about any
 // number of trials.
@@ -61,7 +61,7 @@ func JointDataset(list []Source, now time.Time) *Dataset {
 func (d *Dataset) Source() Source { return d.sweep }
 
 // HasCurves reports whether the dataset is a single sweep whose metric values can be read at any step.
-func (d *Dataset) HasCurves() bool { return d.sweep.Points != nil && !d.Fields.sweeps }
+func (d *Dataset) HasCurves() bool { return d.sweep.Points != nil && !d.Fields.isMultiSweep }
 
 // Data returns the columns in which trials may differ: parameters that vary, metrics, their best values, and
 // the columns that every trial has.
@@ -71,14 +71,14 @@ func (d *Dataset) Data() ([]Data, error) {
 	add := func(of, label string, c Column) {
 		if err == nil {
 			out = append(out, Data{Name: c.Name(), Label: label, Of: of})
-			err = d.read(&out[len(out)-1], c.field)
+			err = d.readColumn(&out[len(out)-1], c.field)
 		}
 	}
-	for _, c := range fixedColumns("index", "state") {
+	for _, c := range builtinColumns("index", "state") {
 		add(OfTrial, c.Name(), c)
 	}
-	if d.Fields.sweeps {
-		add(OfTrial, columns.Sweep, fixedColumns(columns.Sweep)[0])
+	if d.Fields.isMultiSweep {
+		add(OfTrial, columns.Sweep, builtinColumns(columns.Sweep)[0])
 	}
 	for _, name := range d.Fields.Varying() {
 		add(OfParam, name, d.Fields.paramColumn(name))
@@ -90,26 +90,26 @@ func (d *Dataset) Data() ([]Data, error) {
 		add(OfBest, name, Column{field: bestField(name)})
 		out[len(out)-1].Goal = d.objectives.Goals[name]
 	}
-	if metrics, objective := d.Fields.metrics.list, d.Objective.Name; d.sweep.Points != nil && d.Fields.peaked[objective] && d.Trials()*(len(metrics)-1) <= mostAtBest {
+	if metrics, objective := d.Fields.metrics.list, d.Objective.Name; d.sweep.Points != nil && d.Fields.bestDiffersFromLast[objective] && d.Trials()*(len(metrics)-1) <= maxCurvesAtBestStep {
 		for _, name := range metrics {
-			f, is, wrong := d.Fields.view(name + ".at(" + nsBest + ")")
-			if name == objective || !is || wrong != nil {
+			f, is, viewErr := d.Fields.resolveMetricView(name + ".at(" + nsBest + ")")
+			if name == objective || !is || viewErr != nil {
 				continue
 			}
 			add(OfAtBest, name, Column{field: f})
 		}
 	}
-	for _, c := range fixedColumns("attempts", "worker", "duration_s", "class", "error") {
+	for _, c := range builtinColumns("attempts", "worker", "duration_s", "class", "error") {
 		add(OfTrial, c.Name(), c)
 	}
-	if f, is, wrong := d.Fields.view(d.Objective.Name + ".last_step"); is && wrong == nil {
+	if f, is, viewErr := d.Fields.resolveMetricView(d.Objective.Name + ".last_step"); is && viewErr == nil {
 		add(OfLastStep, d.Objective.Name, Column{field: f})
 	}
-	add(OfStart, columns.Started, Column{field: stored(columns.Started, integer, styleParam, columns.Key{Name: columns.Started})})
-	if f, is := d.Fields.fixedField(breaks); is {
+	add(OfStart, columns.Started, Column{field: storedField(columns.Started, integer, styleParam, columns.Key{Name: columns.Started})})
+	if f, is := d.Fields.builtinField(breaksColumn); is {
 		add(OfTrial, f.name, Column{field: f})
 	}
-	for _, c := range d.Fields.markColumns() {
+	for _, c := range d.Fields.annotationColumns() {
 		add(OfTrial, c.Name(), c)
 	}
 	return out, err
@@ -117,7 +117,7 @@ func (d *Dataset) Data() ([]Data, error) {
 
 // At returns the values that the objective had at a step, in the order of Data.
 func (d *Dataset) At(step int64) (Data, error) {
-	f, _, err := d.Fields.view(fmt.Sprintf("%s.at(%d)", d.Objective.Name, step))
+	f, _, err := d.Fields.resolveMetricView(fmt.Sprintf("%s.at(%d)", d.Objective.Name, step))
 	if err != nil {
 		return Data{}, err
 	}
@@ -125,11 +125,11 @@ func (d *Dataset) At(step int64) (Data, error) {
 		return Data{}, invalidf("no trial has a value of the objective yet")
 	}
 	out := Data{Name: f.name, Label: fmt.Sprintf("%s at step %d", d.Objective.Name, step), Of: OfTrial}
-	return out, d.read(&out, f)
+	return out, d.readColumn(&out, f)
 }
 
-// read reads a field of all trials: as numbers, or else as indices in the list of its texts.
-func (d *Dataset) read(to *Data, f field) error {
+// readColumn reads a field of all trials: as numbers, or else as indices in the list of its texts.
+func (d *Dataset) readColumn(to *Data, f field) error {
 	to.Values = make([]float64, 0, d.Trials())
 	if f.key != (columns.Key{}) && f.kind != text {
 		if numbers, err := d.readNumbers(to, f.key); numbers || err != nil {
@@ -147,10 +147,10 @@ func (d *Dataset) read(to *Data, f field) error {
 
 // readNumbers reads a column as it was recorded. It reports false if some trials have a value that is not a number.
 func (d *Dataset) readNumbers(to *Data, key columns.Key) (bool, error) {
-	c := &cells{objectives: d.objectives, now: d.now}
+	c := &batchReader{objectives: d.objectives, now: d.now}
 	for i, b := range d.batches {
-		c.move(d.sources[i], b)
-		o := c.find(key)
+		c.setBatch(d.sources[i], b)
+		o := c.column(key)
 		if c.err != nil {
 			return false, c.err
 		}
@@ -161,7 +161,7 @@ func (d *Dataset) readNumbers(to *Data, key columns.Key) (bool, error) {
 			continue
 		}
 		numbers, _ := o.column.Numeric()
-		if !numbers && (!o.column.Coded() || slices.ContainsFunc(o.dict, func(v value) bool { return !v.kind.number() })) {
+		if !numbers && (!o.column.Coded() || slices.ContainsFunc(o.dict, func(v value) bool { return !v.kind.isNumber() })) {
 			return false, nil
 		}
 		to.Values = o.column.Floats(to.Values)
@@ -174,12 +174,12 @@ func (d *Dataset) readTexts(to *Data, f field) error {
 	places := map[string]int{}
 	var distinct []value
 	null := func(c Cursor) bool {
-		o := c.find(f.key)
-		return f.key.Space == columns.Param && o.column != nil && o.column.Has(c.place)
+		o := c.column(f.key)
+		return f.key.Space == columns.Param && o.column != nil && o.column.Has(c.row)
 	}
 	place := func(c Cursor) float64 {
 		v := f.get(c)
-		text := v.plain()
+		text := v.plainText()
 		switch {
 		case v.kind == missing && !null(c):
 			return math.NaN()
@@ -197,7 +197,7 @@ func (d *Dataset) readTexts(to *Data, f field) error {
 	ofCode := map[int]float64{} // trials of a batch with the same code have the same value, so it is read once
 	var batch uint32
 	err := d.scan(nil, nil, func(c Cursor, p columns.Place) bool {
-		code, coded := c.code(f.key)
+		code, coded := c.dictionaryCode(f.key)
 		if !coded {
 			to.Values = append(to.Values, place(c))
 			return true
@@ -217,7 +217,7 @@ func (d *Dataset) readTexts(to *Data, f field) error {
 	slices.SortStableFunc(distinct, func(a, b value) int { return compareKeys(a, b, false) })
 	sorted := make([]float64, len(distinct))
 	for i, v := range distinct {
-		text := v.plain()
+		text := v.plainText()
 		if v.kind == missing {
 			text = "null"
 		}
@@ -233,7 +233,7 @@ func (d *Dataset) readTexts(to *Data, f field) error {
 }
 
 func (v value) floatOrNaN() float64 {
-	if v.kind.number() {
+	if v.kind.isNumber() {
 		return v.float()
 	}
 	return math.NaN()
@@ -252,7 +252,7 @@ func (d *Dataset) Where(where string) (*Selection, error) {
 
 // Select answers a question about trials.
 func (d *Dataset) Select(q Question) (*Selection, error) {
-	isWholeSweep := !d.Fields.sweeps && q.Where == "" && q.Pareto == "" && !q.Grouped()
+	isWholeSweep := !d.Fields.isMultiSweep && q.Where == "" && q.Pareto == "" && !q.Grouped()
 	if q.Shortlist && isWholeSweep {
 		return d.shortlist(nil)
 	}
@@ -268,8 +268,8 @@ func (d *Dataset) Rows() ([]Row, error) {
 	return s.Read()
 }
 
-// observed returns the names that the trials have, after some of the names in the sweep's file.
-func (d *Dataset) observed(params ...string) (f Fields) {
+// observedFields returns the names that the trials have, after some of the names in the sweep's file.
+func (d *Dataset) observedFields(params ...string) (f Fields) {
 	f.AddParam(params...)
 	for _, b := range d.batches {
 		f.Observe(b, d.objectives)
@@ -283,29 +283,29 @@ func (d *Dataset) Matching(where string) (indices []int64, sweeps []string, err 
 	if err != nil {
 		return nil, nil, err
 	}
-	indices, sweeps = make([]int64, len(s.picks)), make([]string, len(s.picks))
-	err = s.each(func(at int, c Cursor) { indices[at], sweeps[at] = c.Index, c.source.Name })
+	indices, sweeps = make([]int64, len(s.places)), make([]string, len(s.places))
+	err = s.forEachTrial(func(at int, c Cursor) { indices[at], sweeps[at] = c.Index, c.source.Name })
 	return indices, sweeps, err
 }
 
 // Sample returns the trials for which an expression is true, and their number. Of more than most it chooses at random, the same ones each time: the
 // trials of a grid at even distances may all have the same value of a parameter.
-func (d *Dataset) Sample(where string, most int) (rows []Row, of int, err error) {
+func (d *Dataset) Sample(where string, limit int) (rows []Row, total int, err error) {
 	s, err := d.Where(where)
 	if err != nil {
 		return nil, 0, err
 	}
-	of = len(s.picks)
-	if of > most {
-		some := rand.New(rand.NewPCG(uint64(of), 0)).Perm(of)[:most] //nolint:gosec // a sample keeps no secret
-		slices.Sort(some)
-		for i, at := range some {
-			s.picks[i] = s.picks[at]
+	total = len(s.places)
+	if total > limit {
+		positions := rand.New(rand.NewPCG(uint64(total), 0)).Perm(total)[:limit] //nolint:gosec // a sample keeps no secret
+		slices.Sort(positions)
+		for i, at := range positions {
+			s.places[i] = s.places[at]
 		}
-		s.picks = s.picks[:most]
+		s.places = s.places[:limit]
 	}
 	rows, err = s.Read()
-	return rows, of, err
+	return rows, total, err
 }
 
 // fieldsOfFile returns the fields of the trials, with all parameters in the order of the sweep's file.
@@ -314,9 +314,9 @@ func (d *Dataset) fieldsOfFile() Fields {
 	for _, p := range d.sweep.File.Space.Parameters() {
 		params = append(params, p.Name)
 	}
-	f := d.observed(params...)
+	f := d.observedFields(params...)
 	for _, m := range d.sweep.File.MetricRules() {
-		f.worth.add(m.Name)
+		f.informativeMetrics.add(m.Name)
 	}
 	return f
 }

@@ -64,25 +64,25 @@ func TestDataIsOfTheRecords(t *testing.T) {
 						want = intValue(trial.Started.UnixNano())
 					}
 				default:
-					f, _ := fixedField(c.Name)
+					f, _ := builtinField(c.Name)
 					alone, err := TrialsOf(trials[i : i+1]).ByColumn()
 					if err != nil {
 						t.Fatal(err)
 					}
-					one := &cells{now: now}
-					one.move(nil, alone[0])
-					want = f.get(one.at(0))
+					one := &batchReader{now: now}
+					one.setBatch(nil, alone[0])
+					want = f.get(one.cursorAt(0))
 				}
 				got := c.Values[i]
 				same := got == want.floatOrNaN() || got != got && want.floatOrNaN() != want.floatOrNaN()
 				if c.Texts != nil {
 					texts++
-					same = want.kind == missing && got != got || want.kind != missing && got == math.Trunc(got) && c.Texts[int(got)] == want.plain()
+					same = want.kind == missing && got != got || want.kind != missing && got == math.Trunc(got) && c.Texts[int(got)] == want.plainText()
 				} else {
 					numbers++
 				}
 				if !same {
-					t.Fatalf("round %d: trial %d has %s %v of %q, and the record says %q", round, row.Index, c.Name, got, c.Texts, want.plain())
+					t.Fatalf("round %d: trial %d has %s %v of %q, and the record says %q", round, row.Index, c.Name, got, c.Texts, want.plainText())
 				}
 			}
 		}

@@ -11,10 +11,10 @@ import (
 )
 
 // jsonWriter prints an array of objects, or an object a line.
-func jsonWriter[T any](w *bufio.Writer, s shape[T], array bool) *Writer[T] {
+func jsonWriter[T any](w *bufio.Writer, s rowSchema[T], array bool) *Writer[T] {
 	object := s.object
 	if object == nil {
-		object = flatObject(s)
+		object = flatObjectEncoder(s)
 	}
 	var b []byte
 	first := true
@@ -50,8 +50,8 @@ func jsonWriter[T any](w *bufio.Writer, s shape[T], array bool) *Writer[T] {
 	}
 }
 
-// flatObject writes the columns of a row as an object, in their order.
-func flatObject[T any](s shape[T]) func(*T, []byte) []byte {
+// flatObjectEncoder writes the columns of a row as an object, in their order.
+func flatObjectEncoder[T any](s rowSchema[T]) func(*T, []byte) []byte {
 	var cells []value
 	return func(row *T, b []byte) []byte {
 		cells = s.cells(row, cells[:0])
@@ -70,20 +70,20 @@ func flatObject[T any](s shape[T]) func(*T, []byte) []byte {
 
 // csvWriter prints a header and a record for each row. A missing value is an empty field. It does not use
 // encoding/csv, which takes strings: a million rows would need 20 million of them.
-func csvWriter[T any](w *bufio.Writer, s shape[T]) *Writer[T] {
+func csvWriter[T any](w *bufio.Writer, s rowSchema[T]) *Writer[T] {
 	var cells []value
 	var line []byte
-	begun := s.begun
+	hasHeader := s.omitHeader
 	header := func() error {
-		if begun {
+		if hasHeader {
 			return nil
 		}
-		begun = true
+		hasHeader = true
 		for i, h := range s.headings {
 			if i > 0 {
 				line = append(line, ',')
 			}
-			line = appendField(line, sweeps.SpreadsheetText(h.name))
+			line = appendCSVField(line, sweeps.SpreadsheetText(h.name))
 		}
 		_, err := w.Write(append(line, '\n'))
 		return err
@@ -100,13 +100,13 @@ func csvWriter[T any](w *bufio.Writer, s shape[T]) *Writer[T] {
 				}
 				switch {
 				case v.kind == text:
-					line = appendField(line, sweeps.SpreadsheetText(v.str))
+					line = appendCSVField(line, sweeps.SpreadsheetText(v.str))
 				case v.kind == integer:
 					line = strconv.AppendInt(line, v.bits, 10)
-				case v.kind == float && finite(v.float()):
+				case v.kind == float && isFinite(v.float()):
 					line = sweeps.AppendFloat(line, v.float())
 				default:
-					line = appendField(line, v.plain())
+					line = appendCSVField(line, v.plainText())
 				}
 			}
 			_, err := w.Write(append(line, '\n'))
@@ -121,8 +121,8 @@ func csvWriter[T any](w *bufio.Writer, s shape[T]) *Writer[T] {
 	}
 }
 
-// appendField appends a field of a csv file, in quotes if it needs them.
-func appendField(b []byte, s string) []byte {
+// appendCSVField appends a field of a csv file, in quotes if it needs them.
+func appendCSVField(b []byte, s string) []byte {
 	if !needsQuotes(s) {
 		return append(b, s...)
 	}

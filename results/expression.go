@@ -7,29 +7,29 @@ import (
 	"github.com/expr-lang/expr/ast"
 )
 
-// expression resolves a column or a sort key. It is a name, or else an expression in the language of filters, such as acc / duration_s.
+// resolveExpression resolves a column or a sort key. It is a name, or else an expression in the language of filters, such as acc / duration_s.
 // A trial for which the expression makes no sense has no value.
-func (f *Fields) expression(text string) (field, error) {
+func (f *Fields) resolveExpression(text string) (field, error) {
 	named, unknownName := f.lookup(text)
 	if unknownName == nil || len(text) > maxExpression {
 		return named, unknownName
 	}
-	tree, err := parse(text)
+	tree, err := parseExpression(text)
 	if err != nil || (isName(tree.Node) && !strings.HasPrefix(text, "(")) {
 		return field{}, unknownName
 	}
-	c := &compiler{source: text, fields: f, column: true}
+	c := &compiler{source: text, fields: f, isColumn: true}
 	n, err := c.compile(tree.Node)
 	switch {
 	case err != nil && strings.ContainsAny(text, " +*("): // otherwise it is more likely a misspelled name, such as val/los
 		return field{}, err
-	case err != nil || len(c.read) == 0:
+	case err != nil || len(c.usedFields) == 0:
 		return field{}, unknownName
 	}
-	if n.kind.number() { // an integer that overflows becomes a float
+	if n.kind.isNumber() { // an integer that overflows becomes a float
 		n.kind = float
 	}
-	return field{name: text, kind: n.kind, style: styleMetric, operands: c.read, get: func(at Cursor) value {
+	return field{name: text, kind: n.kind, style: styleMetric, operands: c.usedFields, get: func(at Cursor) value {
 		if v := n.eval(at); v.kind != fault {
 			return v
 		}
@@ -40,14 +40,14 @@ func (f *Fields) expression(text string) (field, error) {
 // isName reports whether an expression only names a field, such as loss.at(5).
 func isName(n ast.Node) bool {
 	if call, is := n.(*ast.CallNode); is {
-		return len(segmentsOf(call.Callee)) != 1
+		return len(nameSegments(call.Callee)) != 1
 	}
-	return segmentsOf(n) != nil
+	return nameSegments(n) != nil
 }
 
 // isSum reports whether a minus in front of an expression would apply only to its first term.
 func isSum(text string) bool {
-	tree, err := parse("-" + text)
+	tree, err := parseExpression("-" + text)
 	if err != nil {
 		return false
 	}

@@ -12,15 +12,15 @@ import (
 	"swath/sweeps"
 )
 
-// incidental matches what differs between occurrences of one error: addresses, ids, sizes, positions and durations.
-var incidental = lazyregexp.New(`\b0x[0-9a-fA-F]+\b|\b[0-9a-f]{8,}\b|\d+(?:\.\d+)?(?:e[-+]?\d+)?`)
+// variableErrorParts matches what differs between occurrences of one error: addresses, ids, sizes, positions and durations.
+var variableErrorParts = lazyregexp.New(`\b0x[0-9a-fA-F]+\b|\b[0-9a-f]{8,}\b|\d+(?:\.\d+)?(?:e[-+]?\d+)?`)
 
 // exitCode matches the numbers that distinguish one error from another.
 var exitCode = lazyregexp.New(`(?i)\b(?:exit code|signal|errno|status|error) -?\d+`)
 
 // ErrorKind returns a key that is equal for messages of the same error, even if their numbers differ.
 func ErrorKind(message string) string {
-	key := incidental().ReplaceAllString(message, "#")
+	key := variableErrorParts().ReplaceAllString(message, "#")
 	for _, code := range exitCode().FindAllString(message, -1) {
 		key += "\x00" + code
 	}
@@ -60,8 +60,8 @@ func Failures(rows []Row, since time.Time) (list []*Failure) {
 
 // FailureLines describes the most frequent failures, one per line. Workers are named only if the sweep has several.
 func FailureLines(list []*Failure, severalWorkers bool) (lines []string) {
-	const most = 5
-	for _, f := range list[:min(len(list), most)] {
+	const maxLines = 5
+	for _, f := range list[:min(len(list), maxLines)] {
 		who, all := fmt.Sprint("trial ", f.First.Index), ""
 		if f.Trials > 1 {
 			who, all = fmt.Sprintf("%s and %d more", who, f.Trials-1), "all "
@@ -71,8 +71,8 @@ func FailureLines(list []*Failure, severalWorkers bool) (lines []string) {
 		}
 		lines = append(lines, tabular.Clean(who+": "+cmp.Or(f.First.Error, string(f.First.Class))))
 	}
-	if len(list) > most {
-		lines = append(lines, fmt.Sprintf("... and %d other errors", len(list)-most))
+	if len(list) > maxLines {
+		lines = append(lines, fmt.Sprintf("... and %d other errors", len(list)-maxLines))
 	}
 	return lines
 }

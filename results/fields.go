@@ -14,44 +14,44 @@ import (
 // Fields has the names in the trials of a sweep. The zero Fields knows only the columns that every trial has. Add
 // the names from the sweep's file first, then observe the trials. Do not change a Fields while it is being read.
 type Fields struct {
-	params  names
-	metrics names
-	best    names // the metrics whose goal is known
-	stats   map[string]*paramStat
-	rows    int
-	reused  bool                // some rows are results of other sweeps
-	peaked  map[string]bool     // the metrics whose best value differs from the last one in some row
-	worth   names               // the metrics that a table shows: a file names them, or they differ between rows
-	values  map[string]oneValue // of the metrics that have been the same in all rows so far
-	code    string              // all that the rows have, until two differ
-	codes   bool                // the rows have codes that differ, see sweeps.SameCode
-	sweeps  bool                // the rows are of several sweeps
-	edits   []int64             // see Source
-	limits  sweeps.Limits       // the metric constraints
-	marked  bool                // some trials have tags or notes
+	params              orderedSet
+	metrics             orderedSet
+	best                orderedSet // the metrics whose goal is known
+	stats               map[string]*paramStat
+	rows                int
+	hasReusedTrials     bool                     // some rows are results of other sweeps
+	bestDiffersFromLast map[string]bool          // the metrics whose best value differs from the last one in some row
+	informativeMetrics  orderedSet               // the metrics that a table shows: a file names them, or they differ between rows
+	constantValues      map[string]constantValue // of the metrics that have been the same in all rows so far
+	codeVersions        string                   // all that the rows have, until two differ
+	hasMixedCode        bool                     // the rows have codes that differ, see sweeps.SameCode
+	isMultiSweep        bool                     // the rows are of several sweeps
+	edits               []int64                  // see Source
+	constraints         sweeps.Limits            // the metric constraints
+	hasAnnotations      bool                     // some trials have tags or notes
 }
 
-// oneValue is the value that a number of rows have.
-type oneValue struct {
+// constantValue is the value that a number of rows have.
+type constantValue struct {
 	bits uint64
 	rows int
 }
 
 // paramStat is what the rows showed about one parameter.
 type paramStat struct {
-	first  any
-	seen   int
-	varies bool
-	kind   kind
+	first    any
+	rowCount int
+	varies   bool
+	kind     kind
 }
 
-// names is a set that keeps the order in which names were added.
-type names struct {
+// orderedSet is a set that keeps the order in which names were added.
+type orderedSet struct {
 	list []string
 	has  map[string]bool
 }
 
-func (n *names) add(name string) {
+func (n *orderedSet) add(name string) {
 	if n.has[name] {
 		return
 	}
@@ -63,7 +63,7 @@ func (n *names) add(name string) {
 }
 
 // addLeaves adds the paths of parameters, sorted.
-func (n *names) addLeaves(p sweeps.Params) {
+func (n *orderedSet) addLeaves(p sweeps.Params) {
 	known := true // most trials have the same parameters, and need no sorting
 	for name, v := range p {
 		if _, group := v.(map[string]any); group || !n.has[name] {
@@ -93,15 +93,15 @@ func (f *Fields) observeCode(b *columns.Batch, h columns.Head) {
 	if h.Distinct > 1 {
 		c, err := b.Column(h.Key, nil)
 		if err != nil || !c.Coded() {
-			f.codes = true // they may differ
+			f.hasMixedCode = true // they may differ
 			return
 		}
 		versions = c.Dictionary
 	}
 	for _, v := range versions {
 		version := fmt.Sprint(v)
-		f.codes = f.codes || !sweeps.SameCode(f.code, version)
-		f.code += " " + version
+		f.hasMixedCode = f.hasMixedCode || !sweeps.SameCode(f.codeVersions, version)
+		f.codeVersions += " " + version
 	}
 }
 
@@ -109,12 +109,12 @@ func (f *Fields) observeCode(b *columns.Batch, h columns.Head) {
 func (f *Fields) AddMetric(names ...string) {
 	for _, n := range names {
 		f.metrics.add(n)
-		f.worth.add(n)
+		f.informativeMetrics.add(n)
 	}
 }
 
 // AddMarks adds the columns of tags and notes.
-func (f *Fields) AddMarks() { f.marked = true }
+func (f *Fields) AddMarks() { f.hasAnnotations = true }
 
 // AddObjective adds the sweep's objective: a metric that has a best value.
 func (f *Fields) AddObjective(o sweeps.Objective) {
@@ -128,11 +128,11 @@ func (f *Fields) AddObjective(o sweeps.Objective) {
 // sweep's file.
 func (f *Fields) Observe(b *columns.Batch, objectives Objectives) {
 	f.rows += b.Rows()
-	f.limits = objectives.Limits
+	f.constraints = objectives.Limits
 	for _, h := range b.Heads() {
 		switch {
 		case h.Key == columns.Key{Name: columns.ReusedFrom}:
-			f.reused = true
+			f.hasReusedTrials = true
 		case h.Key == columns.Key{Name: columns.Code}:
 			f.observeCode(b, h)
 		case h.Space == columns.Param:
@@ -149,10 +149,10 @@ func (f *Fields) Observe(b *columns.Batch, objectives Objectives) {
 				space = columns.Max
 			}
 			if best, _ := b.Head(columns.Key{Space: space, Name: h.Name}); !best.AsLast {
-				if f.peaked == nil {
-					f.peaked = make(map[string]bool)
+				if f.bestDiffersFromLast == nil {
+					f.bestDiffersFromLast = make(map[string]bool)
 				}
-				f.peaked[h.Name] = true
+				f.bestDiffersFromLast[h.Name] = true
 			}
 		}
 	}
@@ -162,21 +162,21 @@ func (f *Fields) Observe(b *columns.Batch, objectives Objectives) {
 func (f *Fields) observeMetric(h columns.Head) {
 	f.metrics.add(h.Name)
 	value, same := h.Constant()
-	first, known := f.values[h.Name]
+	first, known := f.constantValues[h.Name]
 	if !same || (known && value != first.bits) {
-		f.worth.add(h.Name)
+		f.informativeMetrics.add(h.Name)
 		return
 	}
-	if f.values == nil {
-		f.values = make(map[string]oneValue)
+	if f.constantValues == nil {
+		f.constantValues = make(map[string]constantValue)
 	}
-	f.values[h.Name] = oneValue{value, first.rows + h.Present}
+	f.constantValues[h.Name] = constantValue{value, first.rows + h.Present}
 }
 
-// constant returns the metrics that a table leaves out, because they tell no row from another.
-func (f *Fields) constant() (list []string) {
+// constantMetrics returns the metrics that a table leaves out, because they tell no row from another.
+func (f *Fields) constantMetrics() (list []string) {
 	for _, name := range f.metrics.list {
-		if f.rows > 1 && !f.worth.has[name] && f.values[name].rows == f.rows {
+		if f.rows > 1 && !f.informativeMetrics.has[name] && f.constantValues[name].rows == f.rows {
 			list = append(list, name)
 		}
 	}
@@ -193,7 +193,7 @@ func (f *Fields) observeParam(h columns.Head) {
 		f.stats[h.Name] = s
 		f.params.add(h.Name)
 	}
-	s.seen += h.Present
+	s.rowCount += h.Present
 	s.varies = s.varies || h.Distinct > 1 || !reflect.DeepEqual(s.first, h.FirstValue())
 	for _, k := range []struct {
 		in columns.Kinds
@@ -203,18 +203,18 @@ func (f *Fields) observeParam(h columns.Head) {
 		{columns.List, list}, {columns.Group, text},
 	} {
 		if h.Kinds&k.in != 0 {
-			s.has(k.is)
+			s.observeKind(k.is)
 		}
 	}
 }
 
-// has records that a value is of a kind.
-func (s *paramStat) has(k kind) {
+// observeKind records that a value is of a kind.
+func (s *paramStat) observeKind(k kind) {
 	switch {
 	case k == missing || k == s.kind:
 	case s.kind == missing:
 		s.kind = k
-	case s.kind.number() && k.number():
+	case s.kind.isNumber() && k.isNumber():
 		s.kind = float
 	default:
 		s.kind = unknown
@@ -234,7 +234,7 @@ func (f *Fields) Edits() []int64 { return f.edits }
 func (f *Fields) Tell() sweeps.TrialNames {
 	return sweeps.TrialNames{
 		Params: f.params.list, Varying: f.Varying(), Metrics: f.metrics.list, Best: f.best.list,
-		Peaked: slices.Sorted(maps.Keys(f.peaked)), Constant: f.constant(), Reused: f.reused, Versions: f.codes, Sweeps: f.sweeps, Edits: f.edits, Marked: f.marked,
+		Peaked: slices.Sorted(maps.Keys(f.bestDiffersFromLast)), Constant: f.constantMetrics(), Reused: f.hasReusedTrials, Versions: f.hasMixedCode, Sweeps: f.isMultiSweep, Edits: f.edits, Marked: f.hasAnnotations,
 	}
 }
 
@@ -242,22 +242,22 @@ func (f *Fields) Tell() sweeps.TrialNames {
 // show, but not the kinds of the values. So questions must be compiled where the rows were seen.
 // objectives are those of the sweeps' files.
 func FieldsTold(n sweeps.TrialNames, objectives Objectives) Fields {
-	f := Fields{rows: 2, reused: n.Reused, codes: n.Versions, sweeps: n.Sweeps, edits: n.Edits, stats: map[string]*paramStat{}, peaked: map[string]bool{}, values: map[string]oneValue{}, limits: objectives.Limits, marked: n.Marked}
+	f := Fields{rows: 2, hasReusedTrials: n.Reused, hasMixedCode: n.Versions, isMultiSweep: n.Sweeps, edits: n.Edits, stats: map[string]*paramStat{}, bestDiffersFromLast: map[string]bool{}, constantValues: map[string]constantValue{}, constraints: objectives.Limits, hasAnnotations: n.Marked}
 	for _, name := range n.Params {
 		f.params.add(name)
-		f.stats[name] = &paramStat{seen: f.rows, varies: slices.Contains(n.Varying, name), kind: unknown}
+		f.stats[name] = &paramStat{rowCount: f.rows, varies: slices.Contains(n.Varying, name), kind: unknown}
 	}
 	for _, name := range n.Metrics {
 		f.metrics.add(name)
 		if slices.Contains(n.Constant, name) {
-			f.values[name] = oneValue{rows: f.rows}
+			f.constantValues[name] = constantValue{rows: f.rows}
 		}
 	}
 	for _, name := range n.Best {
 		f.best.add(name)
 	}
 	for _, name := range n.Peaked {
-		f.peaked[name] = true
+		f.bestDiffersFromLast[name] = true
 	}
 	return f
 }
@@ -277,13 +277,13 @@ func (f *Fields) Spelled() []string {
 	for i, name := range list {
 		rest, isBest := strings.CutPrefix(name, nsBest+".")
 		switch {
-		case path.MatchString(name):
+		case dottedIdentifier.MatchString(name):
 		case slices.Contains(f.params.list, name):
-			list[i] = spell(nsParams, name)
+			list[i] = qualifiedName(nsParams, name)
 		case slices.Contains(f.metrics.list, name):
-			list[i] = spell(nsMetrics, name)
+			list[i] = qualifiedName(nsMetrics, name)
 		case isBest:
-			list[i] = spell(nsBest, rest)
+			list[i] = qualifiedName(nsBest, rest)
 		}
 	}
 	return list
@@ -297,7 +297,7 @@ func (f *Fields) Varying() []string {
 	}
 	var varying []string
 	for _, name := range f.params.list {
-		if s := f.stats[name]; s != nil && (s.varies || s.seen < f.rows) {
+		if s := f.stats[name]; s != nil && (s.varies || s.rowCount < f.rows) {
 			varying = append(varying, name)
 		}
 	}

@@ -21,8 +21,8 @@ const maxExpression = 16 << 10
 // compiled twice, so each nested comparison could double the size.
 const maxNodes = 10_000
 
-// maxShown limits how much of an expression an error repeats.
-const maxShown = 500
+// maxQuotedExpression limits how much of an expression an error repeats.
+const maxQuotedExpression = 500
 
 // Filter is a compiled expression that a trial matches or not. Several goroutines may use it at once.
 //
@@ -32,13 +32,13 @@ const maxShown = 500
 // missing value or NaN is false, even "!=" and "not in". Arithmetic and functions return nothing for a missing
 // value. x == nil and x ?? y test for one.
 type Filter struct {
-	source string
-	test   func(Cursor) value
-	hints  []string
-	read   []field
+	source     string
+	test       func(Cursor) value
+	hints      []string
+	usedFields []field
 
-	first []condition // parts that are evaluated by column, before the other parts
-	whole bool        // first has all parts
+	columnConditions []columnCondition // parts that are evaluated by column, before the other parts
+	isFullyColumnar  bool              // first has all parts
 }
 
 // String returns the expression as it was given.
@@ -49,14 +49,14 @@ func (f *Filter) String() string { return f.source }
 func (f *Filter) match(c Cursor) (bool, error) {
 	switch v := f.test(c); v.kind {
 	case boolean:
-		return v.truth(), nil
+		return v.isTrue(), nil
 	case missing:
 		return false, nil
 	case fault:
 		err, _ := v.ref.(error)
-		return false, fmt.Errorf("filter %q on trial %d: %w", tabular.Cut(f.source, maxShown), c.Index, err)
+		return false, fmt.Errorf("filter %q on trial %d: %w", tabular.Cut(f.source, maxQuotedExpression), c.Index, err)
 	default:
-		return false, invalidf("filter %q on trial %d: the expression gives %s instead of true or false", tabular.Cut(f.source, maxShown), c.Index, v.kind)
+		return false, invalidf("filter %q on trial %d: the expression gives %s instead of true or false", tabular.Cut(f.source, maxQuotedExpression), c.Index, v.kind)
 	}
 }
 
@@ -73,7 +73,7 @@ func Compile(source string, fields Fields) (*Filter, error) {
 	if strings.TrimSpace(source) == "" {
 		return nil, invalidf("filter: the expression is empty\nhint: write a condition, such as state == \"finished\"")
 	}
-	tree, err := parse(source)
+	tree, err := parseExpression(source)
 	if err != nil {
 		return nil, c.parseError(err)
 	}
@@ -82,15 +82,15 @@ func Compile(source string, fields Fields) (*Filter, error) {
 		return nil, err
 	}
 	if n.kind != boolean && n.kind != unknown {
-		return nil, c.errorAt(start(tree.Node), "the expression gives %s instead of true or false\nhint: compare it with a value", n.kind)
+		return nil, c.errorAt(startLocation(tree.Node), "the expression gives %s instead of true or false\nhint: compare it with a value", n.kind)
 	}
-	f := &Filter{source: source, test: n.eval, hints: c.hints, read: c.read}
-	f.first, f.whole = conditions(tree.Node, source, &fields)
+	f := &Filter{source: source, test: n.eval, hints: c.hints, usedFields: c.usedFields}
+	f.columnConditions, f.isFullyColumnar = splitColumnConditions(tree.Node, source, &fields)
 	return f, nil
 }
 
-// parse calls expr's parser. The input may be hostile, so a panic of the parser becomes an error.
-func parse(source string) (tree *parser.Tree, err error) {
+// parseExpression calls expr's parser. The input may be hostile, so a panic of the parser becomes an error.
+func parseExpression(source string) (tree *parser.Tree, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("cannot be parsed: %v", r)
@@ -105,19 +105,19 @@ func parse(source string) (tree *parser.Tree, err error) {
 
 // compiler turns a syntax tree into closures.
 type compiler struct {
-	source string
-	fields *Fields
-	column bool // the expression is a column or a sort key, not a filter
-	size   int  // nodes compiled so far
-	hints  []string
-	read   []field // the fields that the expression reads
+	source     string
+	fields     *Fields
+	isColumn   bool // the expression is a column or a sort key, not a filter
+	nodeCount  int  // nodes compiled so far
+	hints      []string
+	usedFields []field // the fields that the expression reads
 }
 
 // parseError turns a parser's error into one line, and adds a hint for common mistakes.
 func (c *compiler) parseError(err error) error {
 	var e *file.Error
 	if !errors.As(err, &e) {
-		return invalidf("filter %q: %v", tabular.Cut(c.source, maxShown), err)
+		return invalidf("filter %q: %v", tabular.Cut(c.source, maxQuotedExpression), err)
 	}
 	problem, hint := strings.ReplaceAll(e.Message, "\n", " "), ""
 	if m := unexpectedToken().FindStringSubmatch(problem); m != nil {
@@ -125,9 +125,9 @@ func (c *compiler) parseError(err error) error {
 	} else if strings.Contains(problem, "token EOF") || strings.Contains(problem, "end of expression") {
 		problem = "the expression ends too early"
 	}
-	if spaced := c.spaced(); spaced != "" {
+	if spaced := c.suggestNameWithSpaces(); spaced != "" {
 		hint = "\nhint: write " + spaced
-	} else if fixed, why := c.repair(); fixed != "" {
+	} else if fixed, why := c.suggestRepair(); fixed != "" {
 		hint = fmt.Sprintf("\nhint: %s, so write %s", why, command.Quoted(fixed))
 	}
 	return c.errorAt(e.Location, "%s%s", problem, hint)
@@ -151,24 +151,24 @@ func (c *compiler) errorAt(loc file.Location, format string, args ...any) error 
 	if strings.Contains(strings.TrimSpace(c.source), "\n") {
 		place = fmt.Sprintf("line %d, column %d", line, column)
 	}
-	if c.column {
-		return invalidf("expression %q: %s: %w", tabular.Cut(c.source, maxShown), place, fmt.Errorf(format, args...))
+	if c.isColumn {
+		return invalidf("expression %q: %s: %w", tabular.Cut(c.source, maxQuotedExpression), place, fmt.Errorf(format, args...))
 	}
-	return invalidf("filter %q: %s: %w", tabular.Cut(c.source, maxShown), place, fmt.Errorf(format, args...))
+	return invalidf("filter %q: %s: %w", tabular.Cut(c.source, maxQuotedExpression), place, fmt.Errorf(format, args...))
 }
 
-// start returns where an expression begins. The node of an operator has the location of the operator, and the
+// startLocation returns where an expression begins. The node of an operator has the location of the operator, and the
 // node of a member has the location of the last name.
-func start(n ast.Node) file.Location {
+func startLocation(n ast.Node) file.Location {
 	switch n := n.(type) {
 	case *ast.BinaryNode:
-		return start(n.Left)
+		return startLocation(n.Left)
 	case *ast.MemberNode:
-		return start(n.Node)
+		return startLocation(n.Node)
 	case *ast.CallNode:
-		return start(n.Callee)
+		return startLocation(n.Callee)
 	case *ast.ConditionalNode:
-		return start(n.Cond)
+		return startLocation(n.Cond)
 	default:
 		return n.Location()
 	}

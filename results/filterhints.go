@@ -15,14 +15,14 @@ import (
 // Filters are often written as in SQL, a spreadsheet or a shell. This file rewrites such a filter for the hint of its error. The
 // rewritten filter is never run unasked, because a rule may guess wrong.
 
-// slip is a common syntax error.
-type slip struct {
+// syntaxFix is a common syntax error.
+type syntaxFix struct {
 	pattern func() *regexp.Regexp
 	fix     func(groups []string) string
-	why     string
+	reason  string
 }
 
-var slips = []slip{
+var syntaxFixes = []syntaxFix{
 	{lazyregexp.New(`(?i)\bin\s*\(([^()]*,[^()]*)\)`), func(m []string) string { return "in [" + m[1] + "]" }, "lists have square brackets"},
 	{lazyregexp.New(`\[[^\]]*\]|\w\([^)]*\)|(\d),(\d)`), func(m []string) string {
 		if m[1] == "" {
@@ -50,10 +50,10 @@ var (
 	bareOperand  = lazyregexp.New(`([\w.]+)(\s*[=!]=\s*)([\pL_][\pL\d_./-]*)`)
 )
 
-// repair returns a valid filter that the user probably meant, and the reasons for the changes. It returns "" if there is none.
-func (c *compiler) repair() (fixed, why string) {
+// suggestRepair returns a valid filter that the user probably meant, and the reasons for the changes. It returns "" if there is none.
+func (c *compiler) suggestRepair() (fixed, why string) {
 	fixed = strings.TrimSpace(c.source)
-	if len(fixed) > maxShown || strings.Contains(fixed, "\n") { // a hint has one line, and joining lines could extend a comment
+	if len(fixed) > maxQuotedExpression || strings.Contains(fixed, "\n") { // a hint has one line, and joining lines could extend a comment
 		return "", ""
 	}
 	var reasons []string
@@ -62,9 +62,9 @@ func (c *compiler) repair() (fixed, why string) {
 			fixed, reasons = changed, append(reasons, reason)
 		}
 	}
-	apply("quotes are straight", outsideStrings(fixed, curlyQuotes.Replace))
-	for _, s := range slips {
-		apply(s.why, replaceOutsideStrings(fixed, s.pattern(), s.fix))
+	apply("quotes are straight", mapOutsideStrings(fixed, curlyQuotes.Replace))
+	for _, s := range syntaxFixes {
+		apply(s.reason, replaceOutsideStrings(fixed, s.pattern(), s.fix))
 	}
 	apply("strings are quoted", replaceOutsideStrings(fixed, bareOperand(), func(m []string) string {
 		left, err := c.resolve(strings.Split(m[1], "."))
@@ -76,7 +76,7 @@ func (c *compiler) repair() (fixed, why string) {
 		}
 		return fmt.Sprintf("%s%s%q", m[1], m[2], m[3])
 	}))
-	tree, err := parse(fixed)
+	tree, err := parseExpression(fixed)
 	if err == nil {
 		_, err = (&compiler{source: fixed, fields: c.fields}).compile(tree.Node)
 	}
@@ -86,8 +86,8 @@ func (c *compiler) repair() (fixed, why string) {
 	return fixed, strings.Join(reasons, " and ")
 }
 
-// outsideStrings changes an expression except for its string literals. change sees a NUL in place of each.
-func outsideStrings(source string, change func(string) string) string {
+// mapOutsideStrings changes an expression except for its string literals. change sees a NUL in place of each.
+func mapOutsideStrings(source string, change func(string) string) string {
 	literals := quotedString().FindAllString(source, -1)
 	changed := change(quotedString().ReplaceAllLiteralString(source, "\x00"))
 	for _, literal := range literals {
@@ -97,7 +97,7 @@ func outsideStrings(source string, change func(string) string) string {
 }
 
 func replaceOutsideStrings(source string, pattern *regexp.Regexp, fix func(groups []string) string) string {
-	return outsideStrings(source, func(s string) string {
+	return mapOutsideStrings(source, func(s string) string {
 		var b strings.Builder
 		end := 0
 		groups := pattern.FindAllStringSubmatch(s, -1)

@@ -37,10 +37,10 @@ func TestAggregateHintsAreValid(t *testing.T) {
 		"mean(acc) as Accuracy": "mean(acc)", "acc": "mean(acc)", "max": "max(acc)", "count": "count()", "min of lr": "min(lr)",
 		"sd(lr": "sd(lr)", "optimizer": "mean(acc)", "max(acc) - min(acc)": "max(acc)", "min()": "min(acc)",
 	} {
-		if _, err := new(grouping).aggregate(text, fields); err == nil || !strings.Contains(err.Error(), "hint: write "+want) {
+		if _, err := new(grouping).parseAggregate(text, fields); err == nil || !strings.Contains(err.Error(), "hint: write "+want) {
 			t.Errorf("%s: got %v, want a hint with %s", text, err, want)
 		}
-		if _, err := new(grouping).aggregate(want, fields); err != nil {
+		if _, err := new(grouping).parseAggregate(want, fields); err != nil {
 			t.Error(err)
 		}
 	}

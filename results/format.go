@@ -65,7 +65,7 @@ type Layout struct {
 	// Labels are used by markdown and latex.
 	Labels spec.Labels
 
-	headless bool // csv continues earlier output, and has no header
+	omitHeader bool // csv continues earlier output, and has no header
 }
 
 // Writer prints rows of one kind, one by one. It streams csv, json and jsonl. It buffers the others
@@ -95,13 +95,13 @@ func (w *Writer[T]) Close() error {
 
 // NewWriter returns a writer of trials to w.
 func NewWriter(w io.Writer, format Format, layout Layout) (*Writer[Cursor], error) {
-	s := shape[Cursor]{
+	s := rowSchema[Cursor]{
 		cells: func(c *Cursor, cells []value) []value {
 			for i := range layout.Columns {
 				f := &layout.Columns[i].field
 				v := f.get(*c)
 				if f.key == (columns.Key{Name: columns.State}) && !format.Exact() {
-					if step, is := c.stopped(); is {
+					if step, is := c.earlyStopStep(); is {
 						v = textValue("stopped at " + strconv.FormatInt(step, 10))
 					}
 				}
@@ -109,21 +109,21 @@ func NewWriter(w io.Writer, format Format, layout Layout) (*Writer[Cursor], erro
 			}
 			return cells
 		},
-		empty: "no trials to show",
-		begun: layout.headless,
+		emptyText:  "no trials to show",
+		omitHeader: layout.omitHeader,
 	}
 	for _, c := range layout.Columns {
 		name := c.field.name
 		if !format.Exact() {
 			name = c.heading()
 		}
-		look := c.field.style
-		if _, isParam := c.Param(); look == styleParam && !isParam {
-			look = styleNumber
+		cellStyle := c.field.style
+		if _, isParam := c.Param(); cellStyle == styleParam && !isParam {
+			cellStyle = styleNumber
 		}
 		s.headings = append(s.headings, heading{
-			name: name, style: look, rank: c.rank, whole: c.asked, spare: (c.field.points != nil || c.field.mark) && !c.asked,
-			state: c.field.key == columns.Key{Name: columns.State},
+			name: name, style: cellStyle, rank: c.rank, keepsLongText: c.isRequested, omitIfEmpty: (c.field.points != nil || c.field.isAnnotation) && !c.isRequested,
+			isState: c.field.key == columns.Key{Name: columns.State},
 		})
 	}
 	if len(layout.Columns) == 0 {
@@ -153,7 +153,7 @@ func WriteBatch(w *Writer[Cursor], objectives Objectives, b *columns.Batch, now 
 // Lines returns what WriteBatch prints for a batch in csv or jsonl. The lines of several batches can be joined:
 // only the first batch begins with csv's header.
 func Lines(format Format, layout Layout, objectives Objectives, b *columns.Batch, now time.Time, first bool) ([]byte, error) {
-	layout.headless = !first
+	layout.omitHeader = !first
 	var text bytes.Buffer
 	w, err := NewWriter(&text, format, layout)
 	if err == nil {
@@ -187,21 +187,21 @@ func (s *Selection) Write(w io.Writer, format Format, layout Layout) error {
 
 // WriteGroups prints groups of trials, with their parameters and aggregates as columns.
 func WriteGroups(w io.Writer, format Format, t sweeps.TrialGroups, layout Layout) error {
-	s := shape[sweeps.TrialGroup]{
+	s := rowSchema[sweeps.TrialGroup]{
 		cells: func(g *sweeps.TrialGroup, cells []value) []value {
 			for _, name := range t.By {
 				cells = append(cells, valueOf(g.By[name]))
 			}
 			for _, f := range g.Aggregates {
 				v := floatValue(f)
-				if v.nan() {
+				if v.isNaN() {
 					v = value{}
 				}
 				cells = append(cells, v)
 			}
 			return cells
 		},
-		empty: "no trials to show",
+		emptyText: "no trials to show",
 	}
 	for _, name := range t.By {
 		s.headings = append(s.headings, heading{name: name, rank: rankObjective})
@@ -213,10 +213,10 @@ func WriteGroups(w io.Writer, format Format, t sweeps.TrialGroups, layout Layout
 	if err != nil {
 		return err
 	}
-	return out.all(t.Groups)
+	return out.writeAllAndClose(t.Groups)
 }
 
-func (w *Writer[T]) all(rows []T) error {
+func (w *Writer[T]) writeAllAndClose(rows []T) error {
 	for i := range rows {
 		if err := w.Write(rows[i]); err != nil {
 			return err
@@ -225,28 +225,28 @@ func (w *Writer[T]) all(rows []T) error {
 	return w.Close()
 }
 
-// shape is what a writer needs to know about the rows that it prints.
-type shape[T any] struct {
-	headings []heading
-	cells    func(row *T, cells []value) []value
-	object   func(row *T, b []byte) []byte // nil: an object of the cells
-	empty    string
-	begun    bool // the names of the columns were printed
+// rowSchema is what a writer needs to know about the rows that it prints.
+type rowSchema[T any] struct {
+	headings   []heading
+	cells      func(row *T, cells []value) []value
+	object     func(row *T, b []byte) []byte // nil: an object of the cells
+	emptyText  string
+	omitHeader bool // the names of the columns were printed
 }
 
 // heading describes a column.
 type heading struct {
-	name  string
-	style style
-	rank  int  // see tabular.Column
-	state bool // it shows the state of trials
-	whole bool // its texts are shortened only to make the table fit
-	spare bool // the column is left out if no row has a value
+	name          string
+	style         style
+	rank          int  // see tabular.Column
+	isState       bool // it shows the state of trials
+	keepsLongText bool // its texts are shortened only to make the table fit
+	omitIfEmpty   bool // the column is left out if no row has a value
 }
 
-func newWriter[T any](w io.Writer, format Format, s shape[T], layout Layout) (*Writer[T], error) {
+func newWriter[T any](w io.Writer, format Format, s rowSchema[T], layout Layout) (*Writer[T], error) {
 	if layout.Empty != "" {
-		s.empty = layout.Empty
+		s.emptyText = layout.Empty
 	}
 	buf := bufio.NewWriter(w)
 	switch format {
@@ -257,16 +257,16 @@ func newWriter[T any](w io.Writer, format Format, s shape[T], layout Layout) (*W
 	case CSV:
 		return csvWriter(buf, s), nil
 	case Table, Markdown, LaTeX:
-		g := &grid{headings: slices.Clone(s.headings), labels: layout.Labels, brief: layout.Brief}
-		finish := func() error { return g.table(buf, layout.MaxWidth, s.empty) }
+		g := &tableBuffer{headings: slices.Clone(s.headings), labels: layout.Labels, brief: layout.Brief}
+		finish := func() error { return g.writeText(buf, layout.MaxWidth, s.emptyText) }
 		switch format {
 		case Markdown:
-			finish = func() error { return g.markdown(buf) }
+			finish = func() error { return g.writeMarkdown(buf) }
 		case LaTeX:
-			finish = func() error { return g.latex(buf) }
+			finish = func() error { return g.writeLatex(buf) }
 		}
 		return &Writer[T]{
-			write: func(row *T) error { g.add(s.cells(row, nil)); return nil },
+			write: func(row *T) error { g.addRow(s.cells(row, nil)); return nil },
 			close: finish,
 		}, nil
 	}

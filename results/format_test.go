@@ -193,7 +193,7 @@ weight\_decay & acc & count() \\
 	if err := WriteGroups(&failingWriter{}, LaTeX, groups, Layout{}); !errors.Is(err, errFull) {
 		t.Errorf("error %v, want the writer's", err)
 	}
-	if got, want := plainLatex(`50% of $5 & C:\x_1 {a}^2`), `50\% of \$5 \& C:\textbackslash{}x\_1 \{a\}\textasciicircum{}2`; got != want {
+	if got, want := escapeLatex(`50% of $5 & C:\x_1 {a}^2`), `50\% of \$5 \& C:\textbackslash{}x\_1 \{a\}\textasciicircum{}2`; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }

@@ -23,19 +23,19 @@ type function struct {
 // functions are the functions of expr that make sense for a single row, and two for metrics.
 var functions = map[string]function{
 	"abs":   {1, 1, float, float, absolute},
-	"ceil":  rounding(math.Ceil),
-	"floor": rounding(math.Floor),
-	"round": rounding(math.Round),
-	"isNaN": {1, 1, float, boolean, func(a []value) value { return boolValue(a[0].nan()) }},
+	"ceil":  roundingFunction(math.Ceil),
+	"floor": roundingFunction(math.Floor),
+	"round": roundingFunction(math.Round),
+	"isNaN": {1, 1, float, boolean, func(a []value) value { return boolValue(a[0].isNaN()) }},
 	"isInf": {1, 1, float, boolean, func(a []value) value { return boolValue(math.IsInf(a[0].float(), 0)) }},
-	"max":   {1, 64, float, float, func(a []value) value { return extreme(a, 1) }},
-	"min":   {1, 64, float, float, func(a []value) value { return extreme(a, -1) }},
+	"max":   {1, 64, float, float, func(a []value) value { return minOrMax(a, 1) }},
+	"min":   {1, 64, float, float, func(a []value) value { return minOrMax(a, -1) }},
 	"len":   {1, 1, unknown, integer, length},
 	"lower": textFunction(strings.ToLower),
 	"upper": textFunction(strings.ToUpper),
 	"trim":  textFunction(strings.TrimSpace),
 	"string": {1, 1, unknown, text, func(a []value) value {
-		return textValue(a[0].plain())
+		return textValue(a[0].plainText())
 	}},
 	"float": {1, 1, unknown, float, func(a []value) value { return toFloat(a[0]) }},
 	"int":   {1, 1, unknown, integer, func(a []value) value { return toInt(a[0]) }},
@@ -49,13 +49,13 @@ func absolute(a []value) value {
 		return a[0]
 	}
 	if a[0].kind == integer {
-		return negative(a[0])
+		return negate(a[0])
 	}
 	return floatValue(math.Abs(a[0].float()))
 }
 
-// rounding leaves integers alone.
-func rounding(f func(float64) float64) function {
+// roundingFunction leaves integers alone.
+func roundingFunction(f func(float64) float64) function {
 	return function{1, 1, float, float, func(a []value) value {
 		if a[0].kind == integer {
 			return a[0]
@@ -68,8 +68,8 @@ func textFunction(f func(string) string) function {
 	return function{1, 1, text, text, func(a []value) value { return textValue(f(a[0].str)) }}
 }
 
-// extreme returns the largest number for sign 1, and the smallest for sign -1; NaN if a number is NaN.
-func extreme(args []value, sign int) value {
+// minOrMax returns the largest number for sign 1, and the smallest for sign -1; NaN if a number is NaN.
+func minOrMax(args []value, sign int) value {
 	best := args[0]
 	for _, v := range args[1:] {
 		o, ok := compare(v, best)
@@ -96,7 +96,7 @@ func length(a []value) value {
 
 func toFloat(v value) value {
 	switch {
-	case v.kind.number():
+	case v.kind.isNumber():
 		return floatValue(v.float())
 	case v.kind == text:
 		if f, err := strconv.ParseFloat(v.str, 64); err == nil {
@@ -131,7 +131,7 @@ func toFloatUnlessInt(v value) value {
 	return toFloat(v)
 }
 
-func (c *compiler) call(n ast.Node, name string, args []ast.Node) (node, error) {
+func (c *compiler) compileCall(n ast.Node, name string, args []ast.Node) (node, error) {
 	f, ok := functions[name]
 	if !ok {
 		hint := didYouMean(name, Functions())
@@ -146,8 +146,8 @@ func (c *compiler) call(n ast.Node, name string, args []ast.Node) (node, error) 
 		if err != nil {
 			return node{}, err
 		}
-		if !operand.kind.comparable(f.arg) {
-			return node{}, c.errorAt(start(arg), "%s() needs %s, not %s%s", name, f.arg, operand, operand.note)
+		if !operand.kind.isComparableTo(f.arg) {
+			return node{}, c.errorAt(startLocation(arg), "%s() needs %s, not %s%s", name, f.arg, operand, operand.typeErrorNote)
 		}
 		operands[i] = operand
 	}
@@ -159,7 +159,7 @@ func (c *compiler) call(n ast.Node, name string, args []ast.Node) (node, error) 
 			if v.kind == missing || v.kind == fault {
 				return v
 			}
-			if !v.kind.comparable(f.arg) {
+			if !v.kind.isComparableTo(f.arg) {
 				return faultValue(invalidf("%s() needs %s, not %s", name, f.arg, v.kind))
 			}
 			values = append(values, v)

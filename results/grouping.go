@@ -14,18 +14,18 @@ const maxGroups = 100_000
 
 // grouping is a compiled question about groups of trials.
 type grouping struct {
-	by      []field
-	columns []aggregate
-	of      []field // the fields that the aggregates are computed from, without duplicates
-	medians []bool  // whether the median or a quartile of the field is needed
-	order   []groupKey
+	keyFields      []field
+	columns        []aggregate
+	inputs         []field // the fields that the aggregates are computed from, without duplicates
+	needsQuantiles []bool  // whether the median or a quartile of the field is needed
+	order          []groupKey
 }
 
 // aggregate is a computed column.
 type aggregate struct {
 	name     string // as in mean(loss)
 	function string
-	of       int // index in grouping.of; -1 for count(), which counts trials
+	input    int // index in grouping.inputs; -1 for count(), which counts trials
 }
 
 // groupKey is a key that groups are sorted by.
@@ -42,8 +42,8 @@ func newGrouping(q Question, a *Answer) (*grouping, error) {
 		if err != nil {
 			return nil, invalidf("--group-by: %w", err)
 		}
-		if !slices.ContainsFunc(g.by, func(other field) bool { return other.name == f.name }) {
-			g.by = append(g.by, f)
+		if !slices.ContainsFunc(g.keyFields, func(other field) bool { return other.name == f.name }) {
+			g.keyFields = append(g.keyFields, f)
 			a.Hints = append(a.Hints, f.hint)
 		}
 	}
@@ -51,18 +51,18 @@ func newGrouping(q Question, a *Answer) (*grouping, error) {
 	if len(asked) == 0 {
 		asked = []string{"count()"}
 		if a.Objective.Name != "" {
-			best := spell(nsBest, a.Objective.Name)
+			best := qualifiedName(nsBest, a.Objective.Name)
 			asked = []string{"count(" + best + ")", "mean(" + best + ")", "sd(" + best + ")", "ci(" + best + ")"}
 		}
 	}
 	for _, text := range asked {
-		c, err := g.aggregate(text, a.Fields)
+		c, err := g.parseAggregate(text, a.Fields)
 		if err != nil {
 			return nil, invalidf("--agg: %w", err)
 		}
 		g.columns = append(g.columns, c)
 	}
-	return g, g.sortBy(q.Sort, a)
+	return g, g.parseSortKeys(q.Sort, a)
 }
 
 // exampleMetric returns a numeric column that the sweep has, for hints.
@@ -71,10 +71,10 @@ func exampleMetric(fields Fields) string {
 		return "duration_s"
 	}
 	name := fields.metrics.list[0]
-	if f, err := fields.lookup(name); err == nil && f.metric() == name && path.MatchString(name) {
+	if f, err := fields.lookup(name); err == nil && f.metricName() == name && dottedIdentifier.MatchString(name) {
 		return name
 	}
-	return spell(nsMetrics, name)
+	return qualifiedName(nsMetrics, name)
 }
 
 // notAnAggregate returns the error for text that is not FUNCTION(COLUMN), with a hint that is valid for these fields.
@@ -82,7 +82,7 @@ func notAnAggregate(text string, fields Fields) error {
 	valid := func(candidate string) bool {
 		function, rest, _ := strings.Cut(candidate, "(")
 		f, err := fields.lookup(strings.TrimSuffix(rest, ")"))
-		aggregatesNumbers := aggregates[function] != nil && strings.HasSuffix(rest, ")") && err == nil && f.kind.comparable(float)
+		aggregatesNumbers := aggregates[function] != nil && strings.HasSuffix(rest, ")") && err == nil && f.kind.isComparableTo(float)
 		return candidate == "count()" || aggregatesNumbers
 	}
 	first, rest, _ := strings.Cut(text, " ")
@@ -103,8 +103,8 @@ func notAnAggregate(text string, fields Fields) error {
 	return invalidf("%q is not a function of one column\nhint: write %s%s", text, fix, more)
 }
 
-// aggregate parses a column as --agg names it.
-func (g *grouping) aggregate(text string, fields Fields) (aggregate, error) {
+// parseAggregate parses a column as --agg names it.
+func (g *grouping) parseAggregate(text string, fields Fields) (aggregate, error) {
 	function, rest, call := strings.Cut(text, "(")
 	of, closed := strings.CutSuffix(strings.TrimSpace(rest), ")")
 	function, of = strings.TrimSpace(function), strings.TrimSpace(of)
@@ -117,7 +117,7 @@ func (g *grouping) aggregate(text string, fields Fields) (aggregate, error) {
 		return aggregate{}, invalidf("there is no function %s() for groups%s (known: %s)", function, hint, strings.Join(Aggregates(), ", "))
 	}
 	if of == "" && function == "count" {
-		return aggregate{name: "count()", function: function, of: -1}, nil
+		return aggregate{name: "count()", function: function, input: -1}, nil
 	}
 	if of == "" {
 		return aggregate{}, invalidf("%s() needs a column\nhint: write %s(%s)", function, function, exampleMetric(fields))
@@ -126,28 +126,28 @@ func (g *grouping) aggregate(text string, fields Fields) (aggregate, error) {
 	if err != nil {
 		return aggregate{}, err
 	}
-	if !f.kind.comparable(float) {
-		return aggregate{}, invalidf("%s(%s): %s is %s, not a number%s", function, of, of, f.kind, f.note)
+	if !f.kind.isComparableTo(float) {
+		return aggregate{}, invalidf("%s(%s): %s is %s, not a number%s", function, of, of, f.kind, f.typeErrorNote)
 	}
 	if f.key.Space == bestSpace { // a mean over seeds would hide that some of them diverged
 		name := f.name
-		f = steadyField(f.key.Name)
+		f = bestUnlessDivergedField(f.key.Name)
 		f.name = name
 	}
-	at := slices.IndexFunc(g.of, func(other field) bool { return other.name == f.name })
+	at := slices.IndexFunc(g.inputs, func(other field) bool { return other.name == f.name })
 	if at < 0 {
-		at = len(g.of)
-		g.of, g.medians = append(g.of, f), append(g.medians, false)
+		at = len(g.inputs)
+		g.inputs, g.needsQuantiles = append(g.inputs, f), append(g.needsQuantiles, false)
 	}
-	_, needsAll := ofAll[function]
-	g.medians[at] = g.medians[at] || needsAll
-	return aggregate{name: function + "(" + f.name + ")", function: function, of: at}, nil
+	_, needsAll := quantileAggregates[function]
+	g.needsQuantiles[at] = g.needsQuantiles[at] || needsAll
+	return aggregate{name: function + "(" + f.name + ")", function: function, input: at}, nil
 }
 
-// names returns the names of all columns.
-func (g *grouping) names() []string {
+// columnNames returns the names of all columns.
+func (g *grouping) columnNames() []string {
 	var list []string
-	for _, f := range g.by {
+	for _, f := range g.keyFields {
 		list = append(list, f.name)
 	}
 	for _, c := range g.columns {
@@ -156,15 +156,15 @@ func (g *grouping) names() []string {
 	return list
 }
 
-// sortBy parses the sort keys, which are columns. Without keys, the first aggregate that measures the objective
+// parseSortKeys parses the sort keys, which are columns. Without keys, the first aggregate that measures the objective
 // decides, the best first. Then the values that make the groups decide.
-func (g *grouping) sortBy(keys string, a *Answer) error {
-	names := g.names()
+func (g *grouping) parseSortKeys(keys string, a *Answer) error {
+	names := g.columnNames()
 	for _, key := range splitNames(keys) {
 		name, descending := strings.CutPrefix(key, "-")
 		name = strings.TrimSpace(name)
 		if strings.Contains(name, "(") {
-			if c, err := (&grouping{}).aggregate(name, a.Fields); err == nil {
+			if c, err := (&grouping{}).parseAggregate(name, a.Fields); err == nil {
 				name = c.name
 			}
 		} else if f, err := a.Fields.lookup(name); err == nil {
@@ -177,46 +177,46 @@ func (g *grouping) sortBy(keys string, a *Answer) error {
 		g.order = append(g.order, groupKey{column: at, descending: descending})
 	}
 	if len(g.order) == 0 && a.Objective.Name != "" {
-		good := []string{a.Fields.metricColumn(a.Objective.Name).Name(), spell(nsMetrics, a.Objective.Name), spell(nsBest, a.Objective.Name)}
+		good := []string{a.Fields.metricColumn(a.Objective.Name).Name(), qualifiedName(nsMetrics, a.Objective.Name), qualifiedName(nsBest, a.Objective.Name)}
 		at := slices.IndexFunc(g.columns, func(c aggregate) bool {
-			return c.of >= 0 && slices.Contains(good, g.of[c.of].name) && slices.Contains([]string{"mean", "median", "min", "max"}, c.function)
+			return c.input >= 0 && slices.Contains(good, g.inputs[c.input].name) && slices.Contains([]string{"mean", "median", "min", "max"}, c.function)
 		})
 		if at >= 0 {
-			g.order = append(g.order, groupKey{column: len(g.by) + at, descending: a.Objective.Goal == sweeps.Maximize})
+			g.order = append(g.order, groupKey{column: len(g.keyFields) + at, descending: a.Objective.Goal == sweeps.Maximize})
 		}
 	}
-	for i := range g.by {
+	for i := range g.keyFields {
 		g.order = append(g.order, groupKey{column: i})
 	}
 	return nil
 }
 
-// leftOut describes the trials that the aggregates leave out.
-func (g *grouping) leftOut(trials, unfinished int, lacking []int) (notes []string) {
-	if unfinished > 0 && len(g.of) > 0 {
+// omissionHints describes the trials that the aggregates leave out.
+func (g *grouping) omissionHints(trials, unfinished int, lacking []int) (notes []string) {
+	if unfinished > 0 && len(g.inputs) > 0 {
 		notes = append(notes, strconv.Itoa(unfinished)+" of "+strconv.Itoa(trials)+" trials did not finish: count() counts them, the other columns leave them out")
 	}
 	for i, n := range lacking {
 		why := ""
-		if g.of[i].steady {
+		if g.inputs[i].excludesDiverged {
 			why = " or diverged later"
 		}
 		if n > 0 {
-			notes = append(notes, strconv.Itoa(n)+" of "+strconv.Itoa(trials-unfinished)+" finished trials have no finite value of "+g.of[i].name+why+", and are left out of its columns")
+			notes = append(notes, strconv.Itoa(n)+" of "+strconv.Itoa(trials-unfinished)+" finished trials have no finite value of "+g.inputs[i].name+why+", and are left out of its columns")
 		}
 	}
 	return notes
 }
 
-// table computes the aggregates and sorts the groups.
-func (g *grouping) table(all []*groupState, limit int) sweeps.TrialGroups {
+// buildTable computes the aggregates and sorts the groups.
+func (g *grouping) buildTable(all []*groupState, limit int) sweeps.TrialGroups {
 	for _, group := range all {
-		group.cells = group.by
+		group.cells = group.keyValues
 		for _, c := range g.columns {
 			result := float64(group.trials)
-			if c.of >= 0 {
+			if c.input >= 0 {
 				result = math.NaN()
-				if numbers := &group.numbers[c.of]; numbers.count > 0 || c.function == "count" {
+				if numbers := &group.numbers[c.input]; numbers.count > 0 || c.function == "count" {
 					result = aggregates[c.function](numbers)
 				}
 			}
@@ -234,13 +234,13 @@ func (g *grouping) table(all []*groupState, limit int) sweeps.TrialGroups {
 	if limit > 0 && limit < len(all) {
 		all = all[:limit]
 	}
-	names := g.names()
-	t := sweeps.TrialGroups{By: names[:len(g.by)], Aggregates: names[len(g.by):]}
+	names := g.columnNames()
+	t := sweeps.TrialGroups{By: names[:len(g.keyFields)], Aggregates: names[len(g.keyFields):]}
 	for _, group := range all {
 		row := sweeps.TrialGroup{By: sweeps.Params{}}
 		for i, v := range group.cells {
-			if i < len(g.by) {
-				row.By[names[i]] = plainOf(v)
+			if i < len(g.keyFields) {
+				row.By[names[i]] = toParamValue(v)
 			} else {
 				row.Aggregates = append(row.Aggregates, v.float())
 			}
@@ -250,19 +250,19 @@ func (g *grouping) table(all []*groupState, limit int) sweeps.TrialGroups {
 	return t
 }
 
-// plainOf returns the value with the type of a parameter. NaN and infinities become texts, because no parameter
+// toParamValue returns the value with the type of a parameter. NaN and infinities become texts, because no parameter
 // can have them.
-func plainOf(v value) any {
+func toParamValue(v value) any {
 	switch v.kind {
 	case boolean:
-		return v.truth()
+		return v.isTrue()
 	case integer:
 		return v.bits
 	case float:
-		if f := v.float(); finite(f) {
+		if f := v.float(); isFinite(f) {
 			return f
 		}
-		return v.plain()
+		return v.plainText()
 	case text:
 		return v.str
 	case list:

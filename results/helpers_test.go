@@ -101,7 +101,7 @@ func sampleRows() []Row {
 	}
 }
 
-func sampleFields() Fields { return datasetOf(sampleRows()).observed("lr", "patch_size") }
+func sampleFields() Fields { return datasetOf(sampleRows()).observedFields("lr", "patch_size") }
 
 // recordOf returns a record that reads as the row does.
 func recordOf(r Row) *sweeps.Trial {
@@ -147,7 +147,7 @@ func datasetOf(rows []Row) *Dataset {
 }
 
 // FieldsOf returns the names that the rows have.
-func FieldsOf(rows []Row) Fields { return datasetOf(rows).observed() }
+func FieldsOf(rows []Row) Fields { return datasetOf(rows).observedFields() }
 
 // find returns the rows that a query selects.
 func find(rows []Row, q query) ([]Row, error) {
@@ -160,11 +160,11 @@ func find(rows []Row, q query) ([]Row, error) {
 
 // Match reports whether a row matches.
 func (f *Filter) Match(r Row) (bool, error) {
-	c := &cells{}
+	c := &batchReader{}
 	d := datasetOf([]Row{r})
 	c.objectives, c.now = d.objectives, d.now
-	c.move(&d.sweep, d.batches[0])
-	return f.match(c.at(0))
+	c.setBatch(&d.sweep, d.batches[0])
+	return f.match(c.cursorAt(0))
 }
 
 // WriteRows prints the rows.

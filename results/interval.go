@@ -15,7 +15,7 @@ func Interval(numbers []float64) (mean, sd, half float64) {
 	for _, v := range numbers {
 		a.add(v, false)
 	}
-	return a.mean(), a.sd(), halfOf(a.sd(), a.count)
+	return a.mean(), a.sd(), intervalHalfWidth(a.sd(), a.count)
 }
 
 // CriticalT returns the two-sided 95% critical value of Student's t distribution, or NaN without degrees of freedom.

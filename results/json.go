@@ -41,7 +41,7 @@ func (r *Row) AppendJSON(b []byte) []byte {
 	b = append(b, `,"worker":`...)
 	b = sweeps.AppendText(b, r.Worker)
 	b = append(b, `,"duration_s":`...)
-	b = appendFloat(b, seconds(r.Duration))
+	b = appendFloat(b, roundedSeconds(r.Duration))
 	if len(r.Tags) > 0 {
 		b = appendStrings(append(b, `,"tags":`...), r.Tags)
 	}
@@ -65,9 +65,9 @@ func (n Number) MarshalJSON() ([]byte, error) { return appendFloat(nil, float64(
 
 // appendFloat appends a float as encoding/json does. NaN and infinities become strings, because JSON has no such numbers.
 func appendFloat(b []byte, f float64) []byte {
-	if !finite(f) {
+	if !isFinite(f) {
 		b = append(b, '"')
-		b = append(b, notFinite(f)...)
+		b = append(b, nonFiniteText(f)...)
 		return append(b, '"')
 	}
 	return sweeps.AppendFloat(b, f)
@@ -75,16 +75,16 @@ func appendFloat(b []byte, f float64) []byte {
 
 // appendTypedFloat keeps the decimal point of an integral float, because libraries such as scikit-learn treat 1 and 1.0 differently.
 func appendTypedFloat(b []byte, f float64) []byte {
-	if !finite(f) {
+	if !isFinite(f) {
 		return appendFloat(b, f)
 	}
 	return sweeps.AppendJSON(b, f)
 }
 
-func finite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }
+func isFinite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }
 
-// notFinite names NaN and the infinities, the same in every format.
-func notFinite(f float64) string {
+// nonFiniteText names NaN and the infinities, the same in every format.
+func nonFiniteText(f float64) string {
 	switch {
 	case math.IsNaN(f):
 		return "NaN"
@@ -95,11 +95,11 @@ func notFinite(f float64) string {
 	}
 }
 
-// fullFloat prints a finite float with as many digits as identify it.
-func fullFloat(f float64) string { return string(sweeps.AppendFloat(nil, f)) }
+// formatExactFloat prints a finite float with as many digits as identify it.
+func formatExactFloat(f float64) string { return string(sweeps.AppendFloat(nil, f)) }
 
-// tidyExponent drops the zero that pads an exponent: 1e-05 is 1e-5.
-func tidyExponent(s string) string {
+// trimExponentZero drops the zero that pads an exponent: 1e-05 is 1e-5.
+func trimExponentZero(s string) string {
 	if n := len(s); n >= 4 && s[n-2] == '0' && (s[n-3] == '-' || s[n-3] == '+') && s[n-4] != '.' {
 		return s[:n-2] + s[n-1:]
 	}

@@ -9,12 +9,12 @@ import (
 	"swath/results/tabular"
 )
 
-var latexMarkup = markup{text: plainLatex, number: "$%s$", around: ` \pm `, bold: `\mathbf{%s}`}
+var latexMarkup = markup{escape: escapeLatex, number: "$%s$", plusMinus: ` \pm `, bold: `\mathbf{%s}`}
 
-// latex prints the grid as a table of LaTeX, with the rules of the package booktabs.
-func (g *grid) latex(w *bufio.Writer) error {
-	g.label()
-	writeLatex(w, g.measured(latexMarkup))
+// writeLatex prints the grid as a table of LaTeX, with the rules of the package booktabs.
+func (g *tableBuffer) writeLatex(w *bufio.Writer) error {
+	g.applyLabels()
+	writeLatex(w, g.columnsWithUncertainties(latexMarkup))
 	return w.Flush() // it returns the first error of the writer
 }
 
@@ -48,7 +48,7 @@ func rowCount(columns []tabular.Column) int {
 	return len(columns[0].Cells)
 }
 
-var latexSigns = strings.NewReplacer(`\`, `\textbackslash{}`, `{`, `\{`, `}`, `\}`, `$`, `\$`, `&`, `\&`, `%`, `\%`, `#`, `\#`, `_`, `\_`,
+var latexEscaper = strings.NewReplacer(`\`, `\textbackslash{}`, `{`, `\{`, `}`, `\}`, `$`, `\$`, `&`, `\&`, `%`, `\%`, `#`, `\#`, `_`, `\_`,
 	`~`, `\textasciitilde{}`, `^`, `\textasciicircum{}`, `<`, `\textless{}`, `>`, `\textgreater{}`, `|`, `\textbar{}`)
 
 // latexSymbols replaces the characters in names that pdflatex has only as mathematical symbols.
@@ -64,12 +64,12 @@ var latexSymbols = func() *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }()
 
-// plainLatex escapes s so that LaTeX prints it literally.
-func plainLatex(s string) string {
-	if s == nothing {
+// escapeLatex escapes s so that LaTeX prints it literally.
+func escapeLatex(s string) string {
+	if s == missingCell {
 		return "--"
 	}
-	s = latexSymbols.Replace(latexSigns.Replace(s))
+	s = latexSymbols.Replace(latexEscaper.Replace(s))
 	if rest := strings.TrimLeft(s, " "); strings.HasPrefix(rest, "[") || strings.HasPrefix(rest, "*") {
 		return "{}" + s // the command that ends the previous row would take it for an argument
 	}

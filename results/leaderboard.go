@@ -16,7 +16,7 @@ import (
 func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth int, catalog sweeps.MetricCatalog, arrange func([]Column)) error {
 	fields := d.fieldsOfFile()
 	s := d.Selection
-	if err := s.run(query{order: d.bestFirst()}); err != nil {
+	if err := s.run(query{order: d.bestFirstOrder()}); err != nil {
 		return err
 	}
 	indices, err := s.Indices()
@@ -30,24 +30,24 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth 
 	picks, empty := make([]columns.Place, len(ranked)), "no trial was started"
 	for i, index := range indices {
 		if at, is := position[index]; is {
-			picks[at] = s.picks[i]
+			picks[at] = s.places[i]
 			delete(position, index)
 		} else if d.sweep.File.Front() == nil {
-			picks = append(picks, s.picks[i])
+			picks = append(picks, s.places[i])
 		}
 	}
 	if len(position) > 0 {
 		return fmt.Errorf("the ranking has %d trials that the sweep does not have", len(position))
 	}
-	s.picks = picks
+	s.places = picks
 	if len(indices) > 0 {
 		empty = "the Pareto front is empty"
 	}
 	total := s.Count()
 	if limit > 0 && d.sweep.File.Front() != nil {
-		s.picks = EvenlySpaced(s.picks, limit)
+		s.places = EvenlySpaced(s.places, limit)
 	} else if limit > 0 {
-		s.picks = s.picks[:min(total, limit)]
+		s.places = s.places[:min(total, limit)]
 	}
 	rows, err := s.Read()
 	if err != nil {
@@ -80,7 +80,7 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 	allComplete := !slices.ContainsFunc(rows, func(r Row) bool { return r.State != sweeps.TrialFinished || r.Stopped() })
 	hasObjective := slices.ContainsFunc(rows, func(r Row) bool { _, has := r.Metrics[objective]; return has })
 	for _, c := range DefaultColumns(fields, d.Objective) {
-		metric := c.field.metric()
+		metric := c.field.metricName()
 		isNamed := slices.ContainsFunc(d.sweep.File.MetricRules(), func(m sweeps.MetricRule) bool { return m.Name == metric })
 		switch param, isParam := c.Param(); {
 		case isParam && fields.rows == 1 && varied != nil && !slices.Contains(varied, param): // one trial does not show what varies
@@ -90,14 +90,14 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 			}
 			list = append(list, c)
 		case metric != "" && metric == objective:
-			if fields.peaked[objective] {
+			if fields.bestDiffersFromLast[objective] {
 				c.field.name = "best " + objective
 			}
 			if c.rank == rankObjective { // otherwise, it is the last value
 				list = slices.Insert(list, 1, c)
 			}
 		case metric != "" && hasObjective && !isNamed: // without the objective, the other metrics are all there is
-		case c.Name() == columns.State && allComplete, c.field.duration, c.field.key == columns.Key{Name: columns.Code}:
+		case c.Name() == columns.State && allComplete, c.field.isDuration, c.field.key == columns.Key{Name: columns.Code}:
 		default:
 			list = append(list, c)
 		}
@@ -108,7 +108,7 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 // ShortName returns the shortest name by which a query can refer to a parameter.
 func (d *Dataset) ShortName(param string, catalog sweeps.MetricCatalog) string {
 	taken := slices.Concat(d.Fields.params.list, d.Fields.metrics.list, namespaces)
-	for _, f := range fixed {
+	for _, f := range builtinFields {
 		taken = append(taken, f.name)
 	}
 	for _, m := range catalog {

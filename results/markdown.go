@@ -9,12 +9,12 @@ import (
 	"swath/results/tabular"
 )
 
-var markdownMarkup = markup{text: PlainMarkdown, number: "%s", around: " ± ", bold: "**%s**", units: units}
+var markdownMarkup = markup{escape: PlainMarkdown, number: "%s", plusMinus: " ± ", bold: "**%s**", headingSuffixes: uncertaintySuffixes}
 
-// markdown prints the grid as a table of GitHub's Markdown.
-func (g *grid) markdown(w *bufio.Writer) error {
-	g.label()
-	writeMarkdown(w, g.measured(markdownMarkup))
+// writeMarkdown prints the grid as a table of GitHub's Markdown.
+func (g *tableBuffer) writeMarkdown(w *bufio.Writer) error {
+	g.applyLabels()
+	writeMarkdown(w, g.columnsWithUncertainties(markdownMarkup))
 	return w.Flush() // it returns the first error of the writer
 }
 

@@ -17,7 +17,7 @@ import (
 
 // summaryView is a view that the summary of a metric has.
 type summaryView struct {
-	word  string
+	name  string
 	space columns.Space
 }
 
@@ -26,52 +26,52 @@ var summaryViews = []summaryView{
 	{"max", columns.Max}, {"max_step", columns.MaxStep}, {"points", columns.Count},
 }
 
-// views lists all views for messages.
-const views = "last, best, min, max, mean, curve, points, last_step, best_step, min_step, max_step and at(STEP)"
+// viewNames lists all views for messages.
+const viewNames = "last, best, min, max, mean, curve, points, last_step, best_step, min_step, max_step and at(STEP)"
 
-// view resolves a name such as loss.min. is says that the name begins with the name of a metric, so it cannot
+// resolveMetricView resolves a name such as loss.min. is says that the name begins with the name of a metric, so it cannot
 // mean anything else.
-func (f *Fields) view(name string) (got field, is bool, err error) {
+func (f *Fields) resolveMetricView(name string) (resolved field, isView bool, err error) {
 	metric, word := cutView(name)
 	if word == "" || !f.metrics.has[metric] {
-		return f.usage(name)
+		return f.resolveUsageMetric(name)
 	}
 	full := metric
-	if !path.MatchString(metric) {
-		full = spell(nsMetrics, metric)
+	if !dottedIdentifier.MatchString(metric) {
+		full = qualifiedName(nsMetrics, metric)
 	}
 	switch {
 	case word == "best" || word == "best_step":
-		got, err = f.qualified(word, metric)
-		got.name = full + "." + word
-		return got, true, err
+		resolved, err = f.resolveQualifiedName(word, metric)
+		resolved.name = full + "." + word
+		return resolved, true, err
 	case word == "mean":
-		return pointsField(pointsView{metric: metric, fold: word}, full+"."+word), true, nil
+		return pointsField(pointsView{metric: metric, aggregate: word}, full+"."+word), true, nil
 	case word == curveView:
-		got := pointsField(pointsView{metric: metric, curve: true}, full+"."+word)
-		got.kind, got.style = text, styleID
-		return got, true, nil
+		resolved := pointsField(pointsView{metric: metric, curve: true}, full+"."+word)
+		resolved.kind, resolved.style = text, styleID
+		return resolved, true, nil
 	case strings.HasPrefix(word, "at("):
-		v, err := f.at(metric, strings.TrimSuffix(word[len("at("):], ")"))
+		v, err := f.parseAtView(metric, strings.TrimSuffix(word[len("at("):], ")"))
 		return pointsField(v, full+"."+v.String()), true, err
 	}
 	for _, v := range summaryViews {
-		if v.word == word {
+		if v.name == word {
 			return summaryField(columns.Key{Space: v.space, Name: metric}, full+"."+word), true, nil
 		}
 	}
-	return field{}, true, invalidf("the metric %s has no %s: it has %s", metric, word, views)
+	return field{}, true, invalidf("the metric %s has no %s: it has %s", metric, word, viewNames)
 }
 
-// usage resolves a name such as system.gpu or system.gpu.max: what trials used of their machines. The name alone stands for the mean. All
+// resolveUsageMetric resolves a name such as system.gpu or system.gpu.max: what trials used of their machines. The name alone stands for the mean. All
 // values are computed from the points, because summaries are kept of metrics only.
-func (f *Fields) usage(name string) (got field, is bool, err error) {
+func (f *Fields) resolveUsageMetric(name string) (resolved field, isUsage bool, err error) {
 	metric, word := name, "mean"
 	if !sweeps.IsUsage(name) {
 		metric, word = cutView(name)
 	}
 	if metric == sweeps.UsagePrefix || !sweeps.IsUsage(metric) {
-		if beginning, _, _ := strings.Cut(name, "."); beginning != sweeps.UsagePrefix || len(f.group(beginning)) > 0 {
+		if beginning, _, _ := strings.Cut(name, "."); beginning != sweeps.UsagePrefix || len(f.paramsInGroup(beginning)) > 0 {
 			return field{}, false, nil
 		}
 		var known []string
@@ -80,28 +80,28 @@ func (f *Fields) usage(name string) (got field, is bool, err error) {
 		}
 		return field{}, true, invalidf("unknown name %q\nhint: the resource usage metrics are %s", name, strings.Join(known, ", "))
 	}
-	v := pointsView{metric: metric, fold: word}
+	v := pointsView{metric: metric, aggregate: word}
 	switch {
 	case slices.Contains([]string{"mean", "min", "max", "last"}, word):
 	case word == curveView:
-		v.fold, v.curve = "", true
+		v.aggregate, v.curve = "", true
 	case strings.HasPrefix(word, "at("):
-		v, err = f.at(metric, strings.TrimSuffix(word[len("at("):], ")"))
+		v, err = f.parseAtView(metric, strings.TrimSuffix(word[len("at("):], ")"))
 	default:
 		err = invalidf("%s has no %s: it has mean, min, max, last, curve and at(SECONDS)", metric, word)
 	}
-	got = pointsField(v, name)
+	resolved = pointsField(v, name)
 	if v.curve {
-		got.kind, got.style = text, styleID
+		resolved.kind, resolved.style = text, styleID
 	}
-	return got, true, err
+	return resolved, true, err
 }
 
 // curveView is the view of a metric's curve, in one line of text.
 const curveView = "curve"
 
 // CurveName returns the name of the column that draws a metric, as ParseColumns parses it.
-func CurveName(metric string) string { return spell(nsMetrics, metric) + "." + curveView }
+func CurveName(metric string) string { return qualifiedName(nsMetrics, metric) + "." + curveView }
 
 // IsView reports whether a name is not that of a metric, but of a value of one, such as loss.mean or loss.at(best).
 func IsView(name string) bool {
@@ -110,14 +110,14 @@ func IsView(name string) bool {
 		return false
 	}
 	return strings.HasPrefix(word, "at(") || slices.Contains([]string{"mean", nsBest, nsBestStep}, word) ||
-		slices.ContainsFunc(summaryViews, func(v summaryView) bool { return v.word == word })
+		slices.ContainsFunc(summaryViews, func(v summaryView) bool { return v.name == word })
 }
 
 // ViewName returns a value of a metric as ParseColumns parses it.
 func ViewName(name string) string { return nsMetrics + "[" + strconv.Quote(name) + "]" }
 
 // BestName is the name of the best value of a metric.
-func BestName(metric string) string { return spell(nsBest, metric) }
+func BestName(metric string) string { return qualifiedName(nsBest, metric) }
 
 // cutView splits a name at its last dot, or at the dot of a call.
 func cutView(name string) (metric, word string) {
@@ -131,29 +131,29 @@ func cutView(name string) (metric, word string) {
 	return name[:at], name[at+1:]
 }
 
-// at parses the arguments of loss.at(5) or loss.at(5, epoch).
-func (f *Fields) at(metric, args string) (v pointsView, err error) {
+// parseAtView parses the arguments of loss.at(5) or loss.at(5, epoch).
+func (f *Fields) parseAtView(metric, args string) (v pointsView, err error) {
 	where, by, counted := strings.Cut(args, ",")
-	v.metric, v.by = metric, strings.TrimSpace(by)
+	v.metric, v.stepMetric = metric, strings.TrimSpace(by)
 	if of, best := strings.CutPrefix(strings.TrimSpace(where), nsBest); best && !counted && (of == "" || of[0] == '.') {
-		v.best = strings.TrimPrefix(of, ".")
+		v.bestOfMetric = strings.TrimPrefix(of, ".")
 		switch {
-		case v.best == "" && len(f.best.list) == 0:
+		case v.bestOfMetric == "" && len(f.best.list) == 0:
 			return v, invalidf("%s.at(best): the sweep has no objective", metric)
-		case v.best == "":
-			v.best = f.best.list[0]
-		case !f.best.has[v.best]:
-			return v, invalidf("%s.at(best.%s): %s has no best value, because the sweep specifies no goal for it (known: %s)", metric, v.best, v.best, enumerate(f.best.list))
+		case v.bestOfMetric == "":
+			v.bestOfMetric = f.best.list[0]
+		case !f.best.has[v.bestOfMetric]:
+			return v, invalidf("%s.at(best.%s): %s has no best value, because the sweep specifies no goal for it (known: %s)", metric, v.bestOfMetric, v.bestOfMetric, joinFirstNames(f.best.list))
 		}
-		v.first = v.best == f.best.list[0]
+		v.bestOfObjective = v.bestOfMetric == f.best.list[0]
 		return v, nil
 	}
 	v.step, err = strconv.ParseFloat(strings.TrimSpace(where), 64)
 	switch {
 	case err != nil || math.IsNaN(v.step):
 		return v, invalidf("%s.at(%s) needs a step, as in %s.at(5), or the value of another metric, as in %s.at(5, epoch)", metric, args, metric, metric)
-	case counted && !f.metrics.has[v.by]:
-		return v, invalidf("%s.at(%s): unknown metric %q%s", metric, args, v.by, known(v.by, nsMetrics, f.metrics.list))
+	case counted && !f.metrics.has[v.stepMetric]:
+		return v, invalidf("%s.at(%s): unknown metric %q%s", metric, args, v.stepMetric, knownNamesHint(v.stepMetric, nsMetrics, f.metrics.list))
 	}
 	return v, nil
 }
@@ -162,36 +162,36 @@ func (f *Fields) at(metric, args string) (v pointsView, err error) {
 func summaryField(key columns.Key, name string) field {
 	switch key.Space {
 	case columns.LastStep, columns.MinStep, columns.MaxStep, columns.Count:
-		return stored(name, integer, styleParam, key)
+		return storedField(name, integer, styleParam, key)
 	default:
-		return stored(name, float, styleMetric, key)
+		return storedField(name, float, styleMetric, key)
 	}
 }
 
 // pointsView is a view that is computed from the points of a metric.
 type pointsView struct {
-	metric string
-	fold   string  // the mean, min, max or last of the points
-	curve  bool    // or their curve
-	step   float64 // or the value at this step
-	by     string  // a metric that replaces the step, such as epoch
-	best   string  // or the value at the step where this metric was best
-	first  bool    // best is the objective
+	metric          string
+	aggregate       string  // the mean, min, max or last of the points
+	curve           bool    // or their curve
+	step            float64 // or the value at this step
+	stepMetric      string  // a metric that replaces the step, such as epoch
+	bestOfMetric    string  // or the value at the step where this metric was best
+	bestOfObjective bool    // best is the objective
 }
 
 // String returns the view as it is written after the metric's name.
 func (v *pointsView) String() string {
 	switch step := strconv.FormatFloat(v.step, 'f', -1, 64); {
-	case v.fold != "":
-		return v.fold
+	case v.aggregate != "":
+		return v.aggregate
 	case v.curve:
 		return curveView
-	case v.first:
+	case v.bestOfObjective:
 		return "at(best)"
-	case v.best != "":
-		return "at(best." + v.best + ")"
-	case v.by != "":
-		return "at(" + step + ", " + v.by + ")"
+	case v.bestOfMetric != "":
+		return "at(best." + v.bestOfMetric + ")"
+	case v.stepMetric != "":
+		return "at(" + step + ", " + v.stepMetric + ")"
 	default:
 		return "at(" + step + ")"
 	}
@@ -218,26 +218,26 @@ func (v *pointsView) read(c Cursor) value {
 	step := v.step
 	switch {
 	case v.curve:
-		return v.drawn(c)
+		return v.sparkline(c)
 	case last.kind == missing && !sweeps.IsUsage(v.metric):
 		return value{} // a discarded trial keeps its points, but has no result
-	case v.fold != "":
-		return v.folded(c)
-	case v.best != "":
-		if best := steadyField(v.best).get(c); best.kind == missing || math.IsNaN(best.float()) {
+	case v.aggregate != "":
+		return v.aggregatePoints(c)
+	case v.bestOfMetric != "":
+		if best := bestUnlessDivergedField(v.bestOfMetric).get(c); best.kind == missing || math.IsNaN(best.float()) {
 			return value{} // it diverged, and is no result
 		}
-		step = c.value(columns.Key{Space: bestStepSpace, Name: v.best}).float()
+		step = c.value(columns.Key{Space: bestStepSpace, Name: v.bestOfMetric}).float()
 		if c.reportedOnce(v.metric) {
 			return c.value(columns.Key{Space: columns.Last, Name: v.metric})
 		}
-		if math.Abs(last.floatOrNaN()-c.value(columns.Key{Space: columns.LastStep, Name: v.best}).floatOrNaN()) == 1 { // others need no more reads
-			step += float64(v.span(c, v.metric).OffsetFrom(v.span(c, v.best)))
+		if math.Abs(last.floatOrNaN()-c.value(columns.Key{Space: columns.LastStep, Name: v.bestOfMetric}).floatOrNaN()) == 1 { // others need no more reads
+			step += float64(v.stepSpan(c, v.metric).OffsetFrom(v.stepSpan(c, v.bestOfMetric)))
 		}
-	case v.by != "":
+	case v.stepMetric != "":
 		reached := false
 		step = math.NaN()
-		v.each(c, v.by, func(p sweeps.Point) {
+		v.forEachPoint(c, v.stepMetric, func(p sweeps.Point) {
 			reached = p.Value >= v.step
 			if p.Value <= v.step {
 				step = float64(p.Step)
@@ -255,7 +255,7 @@ func (v *pointsView) read(c Cursor) value {
 		return c.value(columns.Key{Space: columns.Last, Name: v.metric})
 	}
 	found := value{}
-	v.each(c, v.metric, func(p sweeps.Point) {
+	v.forEachPoint(c, v.metric, func(p sweeps.Point) {
 		if float64(p.Step) <= step {
 			found = floatValue(p.Value)
 		}
@@ -263,9 +263,9 @@ func (v *pointsView) read(c Cursor) value {
 	return found
 }
 
-// span returns where the points of a trial's metric lie.
-func (v *pointsView) span(c Cursor, metric string) (s sweeps.Span) {
-	v.each(c, metric, s.Add)
+// stepSpan returns where the points of a trial's metric lie.
+func (v *pointsView) stepSpan(c Cursor, metric string) (s sweeps.Span) {
+	v.forEachPoint(c, metric, s.Add)
 	return s
 }
 
@@ -284,11 +284,11 @@ func (c Cursor) hasCurveUpTo(step float64) bool {
 	return false
 }
 
-// folded returns one number for all points: their mean without those that are NaN, or an extreme, or the last. Without points it is missing.
-func (v *pointsView) folded(c Cursor) value {
+// aggregatePoints returns one number for all points: their mean without those that are NaN, or an extreme, or the last. Without points it is missing.
+func (v *pointsView) aggregatePoints(c Cursor) value {
 	sum, n := 0.0, 0
 	var all sweeps.Summary
-	v.each(c, v.metric, func(p sweeps.Point) {
+	v.forEachPoint(c, v.metric, func(p sweeps.Point) {
 		all = all.Add(p)
 		if !math.IsNaN(p.Value) {
 			sum += p.Value
@@ -298,30 +298,30 @@ func (v *pointsView) folded(c Cursor) value {
 	switch {
 	case all.Count == 0:
 		return value{}
-	case v.fold == "min":
+	case v.aggregate == "min":
 		return floatValue(all.Min)
-	case v.fold == "max":
+	case v.aggregate == "max":
 		return floatValue(all.Max)
-	case v.fold == "last":
+	case v.aggregate == "last":
 		return floatValue(all.Last)
 	default:
 		return floatValue(sum / float64(n))
 	}
 }
 
-// drawn returns the curve of the points.
-func (v *pointsView) drawn(c Cursor) value {
+// sparkline returns the curve of the points.
+func (v *pointsView) sparkline(c Cursor) value {
 	const width = 12
 	var points []plot.Point
-	v.each(c, v.metric, func(p sweeps.Point) { points = append(points, plot.Point{X: float64(p.Step), Y: p.Value}) })
+	v.forEachPoint(c, v.metric, func(p sweeps.Point) { points = append(points, plot.Point{X: float64(p.Step), Y: p.Value}) })
 	if curve := plot.Spark(points, width); curve != "" {
 		return textValue(curve)
 	}
 	return value{}
 }
 
-// each visits the points of a metric of a trial. It stores an error in the cells.
-func (v *pointsView) each(c Cursor, metric string, fn func(sweeps.Point)) {
+// forEachPoint visits the points of a metric of a trial. It stores an error in the cells.
+func (v *pointsView) forEachPoint(c Cursor, metric string, fn func(sweeps.Point)) {
 	err := c.source.Points(c.Index, metric, func(p sweeps.Point) bool {
 		fn(p)
 		return true

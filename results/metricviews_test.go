@@ -95,7 +95,7 @@ func TestValuesOfAMetric(t *testing.T) {
 		{Question{Where: "loss.at(1) > 5 and lr < 9"}, "lr", []string{"2", "3"}},
 		{Question{Where: "loss.at(0, epoch) + loss.max > 25"}, "lr", []string{"2", "3"}},
 		{Question{Where: "loss.at(lr) > 5"}, "lr", []string{`--where: filter "loss.at(lr) > 5": column 1: loss.at(lr) needs a step, as in loss.at(5), or the value of another metric, as in loss.at(5, epoch)`}},
-		{Question{Where: "loss.least > 5"}, "lr", []string{`--where: filter "loss.least > 5": column 1: the metric loss has no least: it has ` + views}},
+		{Question{Where: "loss.least > 5"}, "lr", []string{`--where: filter "loss.least > 5": column 1: the metric loss has no least: it has ` + viewNames}},
 		{Question{Pareto: "loss,-lr"}, "lr", []string{"1", "2", "3"}},
 		{Question{Pareto: "loss.at(1),loss.max"}, "lr", []string{"1"}},
 		{Question{Pareto: Goals}, "lr", []string{"--pareto: fewer than two metrics have a goal in the sweep file\nhint: specify the columns to compare, as in --pareto=loss,duration_s"}},

@@ -11,30 +11,30 @@ import (
 // 99.9996 % are not 100 %.
 func Short(f float64, digits int) string {
 	text := fmt.Sprintf("%.*g", digits, f)
-	for more := digits + 1; perfect(f, text) && more <= digits+mostDigits; more++ {
+	for more := digits + 1; roundsToPerfectScore(f, text) && more <= digits+maxExtraDigits; more++ {
 		text = fmt.Sprintf("%.*g", more, f)
 	}
 	return text
 }
 
-// mostDigits is how many digits are added to distinguish numbers. Smaller differences are errors of rounding.
-const mostDigits = 5
+// maxExtraDigits is how many digits are added to distinguish numbers. Smaller differences are errors of rounding.
+const maxExtraDigits = 5
 
-// perfect reports whether a number less than a perfect score was rounded to it.
-func perfect(f float64, text string) bool {
+// roundsToPerfectScore reports whether a number less than a perfect score was rounded to it.
+func roundsToPerfectScore(f float64, text string) bool {
 	rounded, err := strconv.ParseFloat(text, 64)
 	return err == nil && (rounded == 1 || rounded == 100) && f < rounded
 }
 
 // FormatDigits is like [Short], but does not pad the exponent: 1e-5 instead of 1e-05.
-func FormatDigits(f float64, digits int) string { return tidyExponent(Short(f, digits)) }
+func FormatDigits(f float64, digits int) string { return trimExponentZero(Short(f, digits)) }
 
 // FormatNumber formats a number for display with five significant digits. Large numbers below 1e15 are printed in full, without an exponent.
 func FormatNumber(f float64) string {
 	abs := math.Abs(f)
 	switch {
-	case !finite(f):
-		return notFinite(f)
+	case !isFinite(f):
+		return nonFiniteText(f)
 	case abs >= 99999.5 && abs < 1e15:
 		return strconv.FormatFloat(f, 'f', 0, 64)
 	default:
@@ -42,18 +42,18 @@ func FormatNumber(f float64) string {
 	}
 }
 
-// decimals returns how many decimals the numbers of a column get, so that they align. The largest number gets
+// columnDecimals returns how many decimals the numbers of a column get, so that they align. The largest number gets
 // four or five significant digits. The result is -1 if the smallest number would lose its digits, or if numbers
 // are too large: then each number is rounded on its own.
-func decimals(column []value) int {
+func columnDecimals(column []value) int {
 	largest, smallest := 0.0, math.Inf(1)
 	whole := true
 	for _, v := range column {
-		if !v.kind.number() {
+		if !v.kind.isNumber() {
 			continue
 		}
 		abs := math.Abs(v.float())
-		if !finite(abs) || abs == 0 {
+		if !isFinite(abs) || abs == 0 {
 			continue
 		}
 		largest, smallest = max(largest, abs), min(smallest, abs)
@@ -72,26 +72,26 @@ func decimals(column []value) int {
 		digits = 3 // 0.1234, but 1.2345
 	}
 	places := max(0, digits-int(math.Floor(math.Log10(largest))))
-	for more := places; more <= places+mostDigits; more++ {
-		if distinct(column, more) {
+	for more := places; more <= places+maxExtraDigits; more++ {
+		if areDistinctAtDecimals(column, more) {
 			return more
 		}
 	}
 	return places
 }
 
-// distinct reports whether the first numbers of a column, which are the best ones, differ if they are written with so many
+// areDistinctAtDecimals reports whether the first numbers of a column, which are the best ones, differ if they are written with so many
 // decimals, and whether none of the column reads as a perfect score that it is not.
-func distinct(column []value, places int) bool {
+func areDistinctAtDecimals(column []value, places int) bool {
 	const first = 10
 	seen := map[string]float64{}
 	for _, v := range column {
-		if !v.kind.number() || !finite(v.float()) {
+		if !v.kind.isNumber() || !isFinite(v.float()) {
 			continue
 		}
 		f := v.float()
 		text := strconv.FormatFloat(f, 'f', places, 64)
-		if perfect(f, text) {
+		if roundsToPerfectScore(f, text) {
 			return false
 		}
 		if other, has := seen[text]; has && other != f {
@@ -104,15 +104,15 @@ func distinct(column []value, places int) bool {
 	return true
 }
 
-func fixedFloat(f float64, decimals int) string {
-	if decimals < 0 || !finite(f) {
+func formatFixed(f float64, decimals int) string {
+	if decimals < 0 || !isFinite(f) {
 		return FormatNumber(f)
 	}
 	return strconv.FormatFloat(f, 'f', decimals, 64)
 }
 
-// humanSeconds formats a human-readable duration: 0.12s, 12.3s, 1m23s, 1h02m, 2d03h.
-func humanSeconds(s float64) string {
+// formatSeconds formats a human-readable duration: 0.12s, 12.3s, 1m23s, 1h02m, 2d03h.
+func formatSeconds(s float64) string {
 	d := time.Duration(s * float64(time.Second))
 	switch {
 	case d == 0:

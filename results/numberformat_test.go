@@ -49,7 +49,7 @@ func TestDecimals(t *testing.T) {
 		for _, f := range c.column {
 			values = append(values, floatValue(f))
 		}
-		if got := decimals(values); got != c.want {
+		if got := columnDecimals(values); got != c.want {
 			t.Errorf("decimals(%v) = %d, want %d", c.column, got, c.want)
 		}
 	}
@@ -60,7 +60,7 @@ func TestHumanSeconds(t *testing.T) {
 		0: "0s", 0.12: "0.12s", 12.34: "12.3s", 59.94: "59.9s", 59.97: "1m00s", 83.4: "1m23s",
 		3599.6: "1h00m", 3723: "1h02m", 86399: "1d00h", 97200: "1d03h",
 	} {
-		if got := humanSeconds(s); got != want {
+		if got := formatSeconds(s); got != want {
 			t.Errorf("humanSeconds(%v) = %s, want %s", s, got, want)
 		}
 	}
@@ -93,7 +93,7 @@ func TestFullFloat(t *testing.T) {
 		if math.Abs(f) < 1e-6 {
 			continue
 		}
-		if got, want := fullFloat(f), strconv.FormatFloat(f, 'f', -1, 64); got != want {
+		if got, want := formatExactFloat(f), strconv.FormatFloat(f, 'f', -1, 64); got != want {
 			t.Fatalf("%v prints as %s, want %s", f, got, want)
 		}
 	}

@@ -13,14 +13,14 @@ import (
 	"swath/sweeps/columns"
 )
 
-// truth compiles an operand of and, or, not and ?:.
-func (c *compiler) truth(n ast.Node) (node, error) {
+// compileBoolean compiles an operand of and, or, not and ?:.
+func (c *compiler) compileBoolean(n ast.Node) (node, error) {
 	operand, err := c.compile(n)
 	if err != nil {
 		return node{}, err
 	}
-	if !operand.kind.comparable(boolean) {
-		return node{}, c.errorAt(start(n), "%s is used where true or false is needed%s", operand, operand.note)
+	if !operand.kind.isComparableTo(boolean) {
+		return node{}, c.errorAt(startLocation(n), "%s is used where true or false is needed%s", operand, operand.typeErrorNote)
 	}
 	if operand.kind == boolean {
 		return operand, nil
@@ -37,14 +37,14 @@ func (c *compiler) truth(n ast.Node) (node, error) {
 	return operand, nil
 }
 
-func (c *compiler) unary(n *ast.UnaryNode) (node, error) {
+func (c *compiler) compileUnary(n *ast.UnaryNode) (node, error) {
 	switch n.Operator {
 	case "not", "!":
 		// The parser turns "a not in b" into not (a in b), and gives both nodes the same location.
 		if inner, ok := n.Node.(*ast.BinaryNode); ok && n.Location() == inner.Location() {
-			return c.negated(inner)
+			return c.compileNegatedOperator(inner)
 		}
-		operand, err := c.truth(n.Node)
+		operand, err := c.compileBoolean(n.Node)
 		if err != nil {
 			return node{}, err
 		}
@@ -53,15 +53,15 @@ func (c *compiler) unary(n *ast.UnaryNode) (node, error) {
 			if v.kind != boolean {
 				return v
 			}
-			return boolValue(!v.truth())
+			return boolValue(!v.isTrue())
 		}}, nil
 	case "-", "+":
 		operand, err := c.compile(n.Node)
 		if err != nil {
 			return node{}, err
 		}
-		if !operand.kind.comparable(float) {
-			return node{}, c.errorAt(n.Location(), "%s needs a number, not %s%s", n.Operator, operand, operand.note)
+		if !operand.kind.isComparableTo(float) {
+			return node{}, c.errorAt(n.Location(), "%s needs a number, not %s%s", n.Operator, operand, operand.typeErrorNote)
 		}
 		if n.Operator == "+" {
 			return operand, nil
@@ -69,7 +69,7 @@ func (c *compiler) unary(n *ast.UnaryNode) (node, error) {
 		return node{kind: operand.kind, eval: func(r Cursor) value {
 			switch v := operand.eval(r); v.kind {
 			case integer, float:
-				return negative(v)
+				return negate(v)
 			case missing, fault:
 				return v
 			default:
@@ -80,56 +80,56 @@ func (c *compiler) unary(n *ast.UnaryNode) (node, error) {
 	return node{}, c.errorAt(n.Location(), "the operator %s is not available in a filter", n.Operator)
 }
 
-// negative returns -v. The negative of the least integer is a float.
-func negative(v value) value {
+// negate returns -v. The negative of the least integer is a float.
+func negate(v value) value {
 	if v.kind == integer && v.bits != math.MinInt64 {
 		return intValue(-v.bits)
 	}
 	return floatValue(-v.float())
 }
 
-// negated compiles a not in b, and similar operators. It is a comparison, so it is false if a value is missing.
+// compileNegatedOperator compiles a not in b, and similar operators. It is a comparison, so it is false if a value is missing.
 // not (a in b) is true then.
-func (c *compiler) negated(n *ast.BinaryNode) (node, error) {
+func (c *compiler) compileNegatedOperator(n *ast.BinaryNode) (node, error) {
 	left, err := c.compile(n.Left)
 	if err != nil {
 		return node{}, err
 	}
 	// If the right side is a name, its value may be missing, too.
-	right := constant(boolValue(true))
-	if segmentsOf(n.Right) != nil {
+	right := constantNode(boolValue(true))
+	if nameSegments(n.Right) != nil {
 		if right, err = c.compile(n.Right); err != nil {
 			return node{}, err
 		}
 	}
-	positive, err := c.binary(n)
+	positive, err := c.compileBinary(n)
 	if err != nil {
 		return node{}, err
 	}
 	return node{kind: boolean, eval: func(r Cursor) value {
 		a := left.eval(r)
-		if a.kind == missing || a.nan() || right.eval(r).kind == missing {
+		if a.kind == missing || a.isNaN() || right.eval(r).kind == missing {
 			return boolValue(false)
 		}
 		v := positive.eval(r)
 		if v.kind != boolean {
 			return v
 		}
-		return boolValue(!v.truth())
+		return boolValue(!v.isTrue())
 	}}, nil
 }
 
-func (c *compiler) binary(n *ast.BinaryNode) (node, error) {
+func (c *compiler) compileBinary(n *ast.BinaryNode) (node, error) {
 	switch n.Operator {
 	case "and", "&&", "or", "||":
-		return c.logical(n)
+		return c.compileLogical(n)
 	}
 	left, err := c.compile(n.Left)
 	if err != nil {
 		return node{}, err
 	}
 	if n.Operator == "in" {
-		return c.in(n, left)
+		return c.compileIn(n, left)
 	}
 	right, err := c.compile(n.Right)
 	if word, is := n.Right.(*ast.IdentifierNode); is && err != nil && left.kind == text && left.name != "" {
@@ -140,13 +140,13 @@ func (c *compiler) binary(n *ast.BinaryNode) (node, error) {
 	}
 	switch n.Operator {
 	case "==", "!=", "<", "<=", ">", ">=":
-		return c.comparison(n, left, right)
+		return c.compileComparison(n, left, right)
 	case "matches", "contains", "startsWith", "endsWith":
-		return c.textual(n, left, right)
+		return c.compileStringOperator(n, left, right)
 	case "+", "-", "*", "/", "%", "^", "**":
-		return c.arithmetic(n, left, right)
+		return c.compileArithmetic(n, left, right)
 	case "??":
-		return node{kind: join(left.kind, right.kind), eval: func(r Cursor) value {
+		return node{kind: commonKind(left.kind, right.kind), eval: func(r Cursor) value {
 			if v := left.eval(r); v.kind != missing {
 				return v
 			}
@@ -156,13 +156,13 @@ func (c *compiler) binary(n *ast.BinaryNode) (node, error) {
 	return node{}, c.errorAt(n.Location(), "the operator %s is not available in a filter", n.Operator)
 }
 
-// logical compiles the operators "and" and "or". A missing value counts as false.
-func (c *compiler) logical(n *ast.BinaryNode) (node, error) {
-	left, err := c.truth(n.Left)
+// compileLogical compiles the operators "and" and "or". A missing value counts as false.
+func (c *compiler) compileLogical(n *ast.BinaryNode) (node, error) {
+	left, err := c.compileBoolean(n.Left)
 	if err != nil {
 		return node{}, err
 	}
-	right, err := c.truth(n.Right)
+	right, err := c.compileBoolean(n.Right)
 	if err != nil {
 		return node{}, err
 	}
@@ -172,18 +172,18 @@ func (c *compiler) logical(n *ast.BinaryNode) (node, error) {
 		if v.kind == fault {
 			return v
 		}
-		if v.truth() == decides {
+		if v.isTrue() == decides {
 			return boolValue(decides)
 		}
 		v = right.eval(r)
 		if v.kind == fault {
 			return v
 		}
-		return boolValue(v.truth())
+		return boolValue(v.isTrue())
 	}}, nil
 }
 
-func (c *compiler) comparison(n *ast.BinaryNode, left, right node) (node, error) {
+func (c *compiler) compileComparison(n *ast.BinaryNode, left, right node) (node, error) {
 	op := n.Operator
 	if isNil(n.Left) || isNil(n.Right) {
 		if op != "==" && op != "!=" {
@@ -201,17 +201,17 @@ func (c *compiler) comparison(n *ast.BinaryNode, left, right node) (node, error)
 			return boolValue((v.kind == missing) == (op == "=="))
 		}}, nil
 	}
-	c.checkWord(left, n.Right)
-	c.checkWord(right, n.Left)
-	left, right = c.moment(right, left, n.Left), c.moment(left, right, n.Right)
-	if !left.kind.comparable(right.kind) {
-		return node{}, c.errorAt(n.Location(), "%s cannot be compared with %s%s%s", left, right, left.note, right.note)
+	c.hintUnknownEnumValue(left, n.Right)
+	c.hintUnknownEnumValue(right, n.Left)
+	left, right = c.coerceTimeLiteral(right, left, n.Left), c.coerceTimeLiteral(left, right, n.Right)
+	if !left.kind.isComparableTo(right.kind) {
+		return node{}, c.errorAt(n.Location(), "%s cannot be compared with %s%s%s", left, right, left.typeErrorNote, right.typeErrorNote)
 	}
 	test := equal
 	ordered := func(want func(int) bool) func(a, b value) bool {
 		return func(a, b value) bool {
 			o, ok := compare(a, b)
-			if near(a, b) {
+			if nearlyEqual(a, b) {
 				o = 0
 			}
 			return ok && want(o)
@@ -220,7 +220,7 @@ func (c *compiler) comparison(n *ast.BinaryNode, left, right node) (node, error)
 	switch op {
 	case "!=":
 		test = func(a, b value) bool {
-			return a.kind != missing && b.kind != missing && !a.nan() && !b.nan() && !equal(a, b)
+			return a.kind != missing && b.kind != missing && !a.isNaN() && !b.isNaN() && !equal(a, b)
 		}
 	case "<":
 		test = ordered(func(o int) bool { return o < 0 })
@@ -231,28 +231,28 @@ func (c *compiler) comparison(n *ast.BinaryNode, left, right node) (node, error)
 	case ">=":
 		test = ordered(func(o int) bool { return o >= 0 })
 	}
-	return compared(left, right, test), nil
+	return comparisonNode(left, right, test), nil
 }
 
 // timeLayout is how the times of trials are shown, in UTC. Such texts are in order of time.
 const timeLayout = "2006-01-02T15:04:05.000Z"
 
-// moment reads a text that is compared with a time, such as "2026-12-20 12:00". Any other node stays as it is.
-func (c *compiler) moment(column, other node, with ast.Node) node {
+// coerceTimeLiteral reads a text that is compared with a time, such as "2026-12-20 12:00". Any other node stays as it is.
+func (c *compiler) coerceTimeLiteral(column, other node, with ast.Node) node {
 	word, is := with.(*ast.StringNode)
 	isTime := column.name == columns.Started || column.name == columns.Ended
 	if !is || !isTime {
 		return other
 	}
 	if t, is := sweeps.ParseTime(word.Value, "2006-01-02T15:04", "2006-01-02T15", "2006-01", "2006"); is {
-		return constant(textValue(t.Format(timeLayout)))
+		return constantNode(textValue(t.Format(timeLayout)))
 	}
 	c.hints = append(c.hints, fmt.Sprintf("%q is not a time; write it as in %s > \"2026-12-20 12:00\", in UTC", word.Value, column.name))
 	return other
 }
 
-// checkWord adds a hint if a column that has only a few words is compared with another word.
-func (c *compiler) checkWord(column node, with ast.Node) {
+// hintUnknownEnumValue adds a hint if a column that has only a few words is compared with another word.
+func (c *compiler) hintUnknownEnumValue(column node, with ast.Node) {
 	var possible []string
 	switch column.name {
 	case columns.State:
@@ -266,7 +266,7 @@ func (c *compiler) checkWord(column node, with ast.Node) {
 	default:
 		return
 	}
-	v, _ := literal(with)
+	v, _ := literalValue(with)
 	words, is := v.([]any)
 	if !is {
 		words = []any{v}
@@ -278,9 +278,9 @@ func (c *compiler) checkWord(column node, with ast.Node) {
 	}
 }
 
-// compared returns a comparison of two nodes. It evaluates to a fault if one of the values is a fault. test has
+// comparisonNode returns a comparison of two nodes. It evaluates to a fault if one of the values is a fault. test has
 // to return false for missing values.
-func compared(left, right node, test func(a, b value) bool) node {
+func comparisonNode(left, right node, test func(a, b value) bool) node {
 	return node{kind: boolean, eval: func(r Cursor) value {
 		a := left.eval(r)
 		if a.kind == fault {
@@ -302,23 +302,23 @@ func isNil(n ast.Node) bool {
 	return is
 }
 
-// in compiles x in [a, b], x in a list parameter, and x in 1..5.
-func (c *compiler) in(n *ast.BinaryNode, left node) (node, error) {
+// compileIn compiles x in [a, b], x in a list parameter, and x in 1..5.
+func (c *compiler) compileIn(n *ast.BinaryNode, left node) (node, error) {
 	if rng, ok := n.Right.(*ast.BinaryNode); ok && rng.Operator == ".." {
-		return c.inRange(rng, left)
+		return c.compileInRange(rng, left)
 	}
 	right, err := c.compile(n.Right)
 	if err != nil {
 		return node{}, err
 	}
-	if !right.kind.comparable(list) || right.kind == missing {
+	if !right.kind.isComparableTo(list) || right.kind == missing {
 		return node{}, c.errorAt(n.Location(), "in needs a list on its right, as in [2, 4], not %s", right)
 	}
-	c.checkWord(left, n.Right)
-	if set, ok := literal(n.Right); ok {
-		return c.inLiteral(left, set), nil
+	c.hintUnknownEnumValue(left, n.Right)
+	if set, ok := literalValue(n.Right); ok {
+		return c.compileInLiteral(left, set), nil
 	}
-	return compared(left, right, func(a, b value) bool {
+	return comparisonNode(left, right, func(a, b value) bool {
 		for _, item := range b.items() {
 			if equal(a, valueOf(item)) {
 				return true
@@ -328,8 +328,8 @@ func (c *compiler) in(n *ast.BinaryNode, left node) (node, error) {
 	}), nil
 }
 
-// inLiteral is in for a list of constants, which are converted once.
-func (c *compiler) inLiteral(left node, set any) node {
+// compileInLiteral is in for a list of constants, which are converted once.
+func (c *compiler) compileInLiteral(left node, set any) node {
 	items, _ := set.([]any)
 	values := make([]value, len(items))
 	for i, item := range items {
@@ -349,8 +349,8 @@ func (c *compiler) inLiteral(left node, set any) node {
 	}}
 }
 
-// inRange compiles x in from..to, which is true for integers only.
-func (c *compiler) inRange(rng *ast.BinaryNode, left node) (node, error) {
+// compileInRange compiles x in from..to, which is true for integers only.
+func (c *compiler) compileInRange(rng *ast.BinaryNode, left node) (node, error) {
 	from, err := c.compile(rng.Left)
 	if err != nil {
 		return node{}, err
@@ -359,14 +359,14 @@ func (c *compiler) inRange(rng *ast.BinaryNode, left node) (node, error) {
 	if err != nil {
 		return node{}, err
 	}
-	if !from.kind.comparable(integer) || !to.kind.comparable(integer) {
+	if !from.kind.isComparableTo(integer) || !to.kind.isComparableTo(integer) {
 		return node{}, c.errorAt(rng.Location(), "a range needs two numbers, as in 1..5, not %s and %s", from, to)
 	}
 	return node{kind: boolean, eval: func(r Cursor) value {
 		x := left.eval(r)
 		lo := from.eval(r)
 		hi := to.eval(r)
-		if v, ok := absent(x, lo, hi); ok {
+		if v, ok := faultOrMissing(x, lo, hi); ok {
 			if v.kind == fault {
 				return v
 			}
@@ -379,29 +379,29 @@ func (c *compiler) inRange(rng *ast.BinaryNode, left node) (node, error) {
 	}}, nil
 }
 
-// textual compiles the comparisons of strings. They are false for values that are not strings.
-func (c *compiler) textual(n *ast.BinaryNode, left, right node) (node, error) {
-	if !left.kind.comparable(text) || !right.kind.comparable(text) {
-		return node{}, c.errorAt(n.Location(), "%s needs strings, not %s and %s%s", n.Operator, left, right, left.note)
+// compileStringOperator compiles the comparisons of strings. They are false for values that are not strings.
+func (c *compiler) compileStringOperator(n *ast.BinaryNode, left, right node) (node, error) {
+	if !left.kind.isComparableTo(text) || !right.kind.isComparableTo(text) {
+		return node{}, c.errorAt(n.Location(), "%s needs strings, not %s and %s%s", n.Operator, left, right, left.typeErrorNote)
 	}
 	if n.Operator == "matches" {
-		return c.matches(n, left)
+		return c.compileMatches(n, left)
 	}
 	test := map[string]func(s, t string) bool{
 		"contains":   strings.Contains,
 		"startsWith": strings.HasPrefix,
 		"endsWith":   strings.HasSuffix,
 	}[n.Operator]
-	return compared(left, right, func(a, b value) bool {
+	return comparisonNode(left, right, func(a, b value) bool {
 		return a.kind == text && b.kind == text && test(a.str, b.str)
 	}), nil
 }
 
-// matches requires a constant pattern. So the pattern is compiled once, and a bad pattern is found before the first row.
-func (c *compiler) matches(n *ast.BinaryNode, left node) (node, error) {
+// compileMatches requires a constant pattern. So the pattern is compiled once, and a bad pattern is found before the first row.
+func (c *compiler) compileMatches(n *ast.BinaryNode, left node) (node, error) {
 	pattern, ok := n.Right.(*ast.StringNode)
 	if !ok {
-		return node{}, c.errorAt(start(n.Right), "the pattern of matches must be written as a string, as in: optimizer matches \"^adam\"")
+		return node{}, c.errorAt(startLocation(n.Right), "the pattern of matches must be written as a string, as in: optimizer matches \"^adam\"")
 	}
 	re, err := regexp.Compile(pattern.Value)
 	if err != nil {
@@ -416,13 +416,13 @@ func (c *compiler) matches(n *ast.BinaryNode, left node) (node, error) {
 	}}, nil
 }
 
-// arithmetic compiles + - * / % ^ **; + also joins strings. As in expr, / always gives a float. Integers that
+// compileArithmetic compiles + - * / % ^ **; + also joins strings. As in expr, / always gives a float. Integers that
 // would overflow become floats. An operation without a result gives NaN, so that comparisons with it are false.
-func (c *compiler) arithmetic(n *ast.BinaryNode, left, right node) (node, error) {
+func (c *compiler) compileArithmetic(n *ast.BinaryNode, left, right node) (node, error) {
 	op := n.Operator
-	joins := op == "+" && left.kind.comparable(text) && right.kind.comparable(text)
-	if !joins && (!left.kind.comparable(float) || !right.kind.comparable(float)) {
-		return node{}, c.errorAt(n.Location(), "%s cannot be applied to %s and %s%s%s", op, left, right, left.note, right.note)
+	joins := op == "+" && left.kind.isComparableTo(text) && right.kind.isComparableTo(text)
+	if !joins && (!left.kind.isComparableTo(float) || !right.kind.isComparableTo(float)) {
+		return node{}, c.errorAt(n.Location(), "%s cannot be applied to %s and %s%s%s", op, left, right, left.typeErrorNote, right.typeErrorNote)
 	}
 	result := float
 	switch {
@@ -433,10 +433,10 @@ func (c *compiler) arithmetic(n *ast.BinaryNode, left, right node) (node, error)
 	}
 	return node{kind: result, eval: func(r Cursor) value {
 		a, b := left.eval(r), right.eval(r)
-		if v, ok := absent(a, b); ok {
+		if v, ok := faultOrMissing(a, b); ok {
 			return v
 		}
-		if a.kind.number() && b.kind.number() {
+		if a.kind.isNumber() && b.kind.isNumber() {
 			return calculate(op, a, b)
 		}
 		if op == "+" && a.kind == text && b.kind == text {

@@ -23,11 +23,11 @@ func ParseOrder(s string, fields Fields) (Order, error) {
 	var o Order
 	for _, key := range splitNames(s) {
 		name, descending := strings.CutPrefix(key, "-")
-		f, err := fields.expression(strings.TrimSpace(name))
+		f, err := fields.resolveExpression(strings.TrimSpace(name))
 		if descending && f.operands != nil && isSum(name) {
 			return Order{}, invalidf("sort key %q is ambiguous\nhint: write -(%s) for descending order, or (%s) for ascending order", key, name, key)
 		}
-		if word, is := direction(name); err != nil && is {
+		if word, is := cutSortDirection(name); err != nil && is {
 			return Order{}, invalidf("invalid sort key %q\nhint: write %s for ascending order, or -%s for descending order", key, word, word)
 		}
 		if err != nil {
@@ -38,8 +38,8 @@ func ParseOrder(s string, fields Fields) (Order, error) {
 	return o, nil
 }
 
-// direction returns the name in a key that has a direction as in SQL: loss desc, or loss:asc.
-func direction(key string) (name string, is bool) {
+// cutSortDirection returns the name in a key that has a direction as in SQL: loss desc, or loss:asc.
+func cutSortDirection(key string) (name string, is bool) {
 	for _, end := range []string{"desc", "descending", "asc", "ascending"} {
 		if rest, has := strings.CutSuffix(strings.ToLower(key), end); has && (strings.HasSuffix(rest, " ") || strings.HasSuffix(rest, ":")) {
 			return strings.TrimRight(key[:len(rest)], " :"), true
@@ -65,10 +65,10 @@ func ObjectiveOrder(o sweeps.Objective) Order {
 	if o.Name == "" {
 		return Order{}
 	}
-	f := steadyField(o.Name)
+	f := bestUnlessDivergedField(o.Name)
 	steady := f.get
 	f.get = func(c Cursor) value {
-		if v := steady(c); v.kind == missing || !c.abandoned() {
+		if v := steady(c); v.kind == missing || !c.isFailedOrCancelled() {
 			return v
 		}
 		return floatValue(math.NaN())
@@ -76,8 +76,8 @@ func ObjectiveOrder(o sweeps.Objective) Order {
 	return Order{keys: []sortKey{{field: f, descending: o.Goal == sweeps.Maximize}}}
 }
 
-// abandoned reports whether the trial failed or was cancelled.
-func (c Cursor) abandoned() bool {
+// isFailedOrCancelled reports whether the trial failed or was cancelled.
+func (c Cursor) isFailedOrCancelled() bool {
 	state := sweeps.TrialState(c.value(columns.Key{Name: columns.State}).str)
 	return state == sweeps.TrialFailed || state == sweeps.TrialCancelled
 }
@@ -114,22 +114,22 @@ func splitNames(s string) []string {
 	return names
 }
 
-// ranked is a trial with the values of its sort keys, which are looked up once.
-type ranked struct {
+// sortEntry is a trial with the values of its sort keys, which are looked up once.
+type sortEntry struct {
 	keys  []value
-	place uint64 // see rankOf
+	place uint64 // see encodePlace
 }
 
-func (o Order) rank(c Cursor, p columns.Place, keys []value) ranked {
+func (o Order) entryOf(c Cursor, p columns.Place, keys []value) sortEntry {
 	for _, k := range o.keys {
 		keys = append(keys, k.field.get(c))
 	}
-	return ranked{keys, rankOf(p)}
+	return sortEntry{keys, encodePlace(p)}
 }
 
 // compare defines a total order of ranked trials. In both directions, trials without a value for a key come last,
 // and trials with NaN come after the numbers.
-func (o Order) compare(a, b ranked) int {
+func (o Order) compare(a, b sortEntry) int {
 	for i, k := range o.keys {
 		if c := compareKeys(a.keys[i], b.keys[i], k.descending); c != 0 {
 			return c
@@ -152,9 +152,9 @@ func sortClass(v value) int {
 	switch {
 	case v.kind == boolean:
 		return sortBool
-	case v.nan():
+	case v.isNaN():
 		return sortNaN
-	case v.kind.number():
+	case v.kind.isNumber():
 		return sortNumber
 	case v.kind == text:
 		return sortText
@@ -170,7 +170,7 @@ func sortClass(v value) int {
 func CompareValues(a, b any) int {
 	switch x := a.(type) { // the common cases, for speed
 	case float64:
-		if y, is := b.(float64); is && finite(x) && finite(y) {
+		if y, is := b.(float64); is && isFinite(x) && isFinite(y) {
 			return cmp.Compare(x, y)
 		}
 	case int64:
@@ -188,7 +188,7 @@ func compareKeys(a, b value, descending bool) int {
 	}
 	var c int
 	if class == sortList {
-		c = cmp.Compare(a.plain(), b.plain())
+		c = cmp.Compare(a.plainText(), b.plainText())
 	} else {
 		c, _ = compare(a, b) // not ok, and 0, for two NaN or two missing
 	}

@@ -126,10 +126,10 @@ func TestTopEqualsSortAndLimit(t *testing.T) {
 	}
 }
 
-func rankedOf(o Order, r Row) ranked {
-	c := &cells{}
-	c.move(nil, datasetOf([]Row{r}).batches[0])
-	return o.rank(c.at(0), columns.Place{Row: uint32(r.Index)}, nil)
+func rankedOf(o Order, r Row) sortEntry {
+	c := &batchReader{}
+	c.setBatch(nil, datasetOf([]Row{r}).batches[0])
+	return o.entryOf(c.cursorAt(0), columns.Place{Row: uint32(r.Index)}, nil)
 }
 
 func TestQuery(t *testing.T) {

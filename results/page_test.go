@@ -38,7 +38,7 @@ func TestPageAndCoordinatorFilterAlike(t *testing.T) {
 		}
 		rows = append(rows, r)
 	}
-	fields := datasetOf(rows).observed("rate", "width", "name")
+	fields := datasetOf(rows).observedFields("rate", "width", "name")
 	match := func(filter string) (string, error) {
 		f, err := Compile(filter, fields)
 		if err != nil {

@@ -9,14 +9,14 @@ import (
 
 // Spread has the values of a parameter in the trials of a sweep.
 type Spread struct {
-	distinct  []value // in order; at most mostDistinct
-	many      bool    // there are more than mostDistinct
-	low, high float64 // of the numbers
-	trials    int     // that have the parameter
+	distinct    []value // in order; at most maxDistinctValues
+	isTruncated bool    // there are more than maxDistinctValues
+	low, high   float64 // of the numbers
+	trials      int     // that have the parameter
 }
 
-// mostDistinct limits how many distinct values of a parameter are kept.
-const mostDistinct = 64
+// maxDistinctValues limits how many distinct values of a parameter are kept.
+const maxDistinctValues = 64
 
 // AddSpreads adds the values of all parameters in a batch of trials.
 func AddSpreads(to map[string]*Spread, b *columns.Batch) error {
@@ -55,18 +55,18 @@ func AddSpreads(to map[string]*Spread, b *columns.Batch) error {
 }
 
 func (s *Spread) add(v value) {
-	if v.kind.number() {
+	if v.kind.isNumber() {
 		s.low, s.high = min(s.low, v.float()), max(s.high, v.float())
 	}
-	if s.many {
+	if s.isTruncated {
 		return
 	}
 	at, known := slices.BinarySearchFunc(s.distinct, v, func(a, b value) int { return compareKeys(a, b, false) })
 	if known {
 		return
 	}
-	s.many = len(s.distinct) == mostDistinct
-	if !s.many {
+	s.isTruncated = len(s.distinct) == maxDistinctValues
+	if !s.isTruncated {
 		s.distinct = slices.Insert(s.distinct, at, v)
 	}
 }
@@ -83,7 +83,7 @@ func (s *Spread) Value() any {
 	case s == nil || len(s.distinct) == 0:
 		return nil
 	case len(s.distinct) == 1:
-		return plainOf(s.distinct[0])
+		return toParamValue(s.distinct[0])
 	case len(s.distinct) > few && s.low <= s.high:
 		return map[string]any{"min": s.low, "max": s.high}
 	}
@@ -92,7 +92,7 @@ func (s *Spread) Value() any {
 		if i == few {
 			return append(list, "…")
 		}
-		list = append(list, plainOf(v))
+		list = append(list, toParamValue(v))
 	}
 	return list
 }

@@ -8,19 +8,19 @@ import (
 	"swath/sweeps"
 )
 
-// front finds the Pareto front: the trials that no other trial dominates. A trial dominates another one if it
+// paretoFront finds the Pareto front: the trials that no other trial dominates. A trial dominates another one if it
 // is as good in all keys and better in one.
-type front struct {
-	keys    []sortKey
-	given   map[int64]bool // the trials of the front, if a ranking of configurations has determined it
-	costs   [][]float64
-	lacking int // trials without a number for each key
-	over    int // trials that violate a metric constraint
+type paretoFront struct {
+	keys            []sortKey
+	rankedFront     map[int64]bool // the trials of the front, if a ranking of configurations has determined it
+	costs           [][]float64
+	incompleteCount int // trials without a number for each key
+	infeasibleCount int // trials that violate a metric constraint
 }
 
-// newFront parses the names in Question.Pareto. A metric counts by its stated goal, or else by the one that its name implies.
+// parseParetoFront parses the names in Question.Pareto. A metric counts by its stated goal, or else by the one that its name implies.
 // Other numbers are minimized. A minus in front of a name always maximizes it.
-func newFront(names string, a *Answer) (*front, error) {
+func parseParetoFront(names string, a *Answer) (*paretoFront, error) {
 	if strings.TrimSpace(names) == Goals {
 		var goals []sweeps.Objective
 		for _, name := range a.Fields.best.list {
@@ -29,19 +29,19 @@ func newFront(names string, a *Answer) (*front, error) {
 		if len(goals) < 2 {
 			return nil, invalidf("--pareto: fewer than two metrics have a goal in the sweep file\nhint: specify the columns to compare, as in --pareto=loss,duration_s")
 		}
-		return frontOf(goals), nil
+		return newParetoFront(goals), nil
 	}
-	f := &front{}
+	f := &paretoFront{}
 	order, err := ParseOrder(names, a.Fields)
 	if err != nil {
 		return nil, invalidf("--pareto: %w", err)
 	}
 	var directions []string
 	for _, k := range order.keys {
-		if !k.field.kind.comparable(float) {
-			return nil, invalidf("--pareto: %s is %s, not a number%s", k.field.name, k.field.kind, k.field.note)
+		if !k.field.kind.isComparableTo(float) {
+			return nil, invalidf("--pareto: %s is %s, not a number%s", k.field.name, k.field.kind, k.field.typeErrorNote)
 		}
-		metric := k.field.metric()
+		metric := k.field.metricName()
 		goal := a.objectives.Goals[metric]
 		if isDeviation := strings.Contains(metric, "std"); !isDeviation {
 			goal = cmp.Or(goal, sweeps.InferGoal(metric))
@@ -65,9 +65,9 @@ func newFront(names string, a *Answer) (*front, error) {
 	return f, nil
 }
 
-// frontOf finds the front of the best values of metrics.
-func frontOf(goals []sweeps.Objective) *front {
-	f := &front{}
+// newParetoFront finds the front of the best values of metrics.
+func newParetoFront(goals []sweeps.Objective) *paretoFront {
+	f := &paretoFront{}
 	for _, o := range goals {
 		f.keys = append(f.keys, ObjectiveOrder(o).keys...)
 	}
@@ -75,18 +75,18 @@ func frontOf(goals []sweeps.Objective) *front {
 }
 
 // add adds a trial that has all numbers and keeps the limits. Other trials cannot be on the front, and add reports false.
-func (f *front) add(c Cursor) bool {
-	if c.objectives.Limits.Violation(c.last) > 0 {
-		if len(c.broken()) > 0 {
-			f.over++
+func (f *paretoFront) add(c Cursor) bool {
+	if c.objectives.Limits.Violation(c.lastValue) > 0 {
+		if len(c.violatedConstraints()) > 0 {
+			f.infeasibleCount++
 		}
 		return false
 	}
 	costs := make([]float64, len(f.keys))
 	for i, k := range f.keys {
 		v := k.field.get(c)
-		if !v.kind.number() || v.nan() {
-			f.lacking++
+		if !v.kind.isNumber() || v.isNaN() {
+			f.incompleteCount++
 			return false
 		}
 		costs[i] = v.float()
@@ -94,9 +94,9 @@ func (f *front) add(c Cursor) bool {
 			costs[i] = -costs[i]
 		}
 	}
-	if f.given != nil {
+	if f.rankedFront != nil {
 		costs = nil // equal costs put all of them on the front
-		if !f.given[c.Index] {
+		if !f.rankedFront[c.Index] {
 			return false
 		}
 	}
@@ -104,8 +104,8 @@ func (f *front) add(c Cursor) bool {
 	return true
 }
 
-// first returns the trials on the front, by their position among the trials that were added.
-func (f *front) first() []int {
+// nonDominatedPositions returns the trials on the front, by their position among the trials that were added.
+func (f *paretoFront) nonDominatedPositions() []int {
 	fronts := sweeps.Fronts(f.costs, 1)
 	f.costs = nil
 	if len(fronts) == 0 {
@@ -115,21 +115,21 @@ func (f *front) first() []int {
 }
 
 // hints mentions trials that cannot be compared.
-func (f *front) hints() (notes []string) {
+func (f *paretoFront) hints() (notes []string) {
 	if f == nil {
 		return nil
 	}
-	if f.over > 0 {
-		notes = append(notes, strconv.Itoa(f.over)+" trials violate a metric constraint, and were not compared")
+	if f.infeasibleCount > 0 {
+		notes = append(notes, strconv.Itoa(f.infeasibleCount)+" trials violate a metric constraint, and were not compared")
 	}
-	if f.lacking == 0 {
+	if f.incompleteCount == 0 {
 		return notes
 	}
 	var names []string
 	for _, k := range f.keys {
 		names = append(names, k.field.name)
 	}
-	return append(notes, strconv.Itoa(f.lacking)+" trials have no value of "+strings.Join(names, " or ")+", and were not compared")
+	return append(notes, strconv.Itoa(f.incompleteCount)+" trials have no value of "+strings.Join(names, " or ")+", and were not compared")
 }
 
 func setOf(indices []int64) map[int64]bool {

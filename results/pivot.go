@@ -8,8 +8,8 @@ import (
 	"swath/sweeps"
 )
 
-// mostPivot limits how many values of a parameter can become columns.
-const mostPivot = 1000
+// maxPivotColumns limits how many values of a parameter can become columns.
+const maxPivotColumns = 1000
 
 // PivotBy returns the GroupBy for a question whose answer Pivot can turn: the pivot comes last.
 func PivotBy(groupBy, pivot string) string {
@@ -31,19 +31,19 @@ func Pivot(t sweeps.TrialGroups, pivot string, format Format) (sweeps.TrialGroup
 			values = append(values, valueOf(g.By[pivot]))
 		}
 	}
-	if len(values) > mostPivot {
+	if len(values) > maxPivotColumns {
 		return sweeps.TrialGroups{}, invalidf("--pivot %s makes %d columns\nhint: choose a parameter with fewer values", pivot, len(values))
 	}
 	slices.SortStableFunc(values, func(a, b value) int { return compareKeys(a, b, false) })
 	plain := make([]any, len(values))
 	for i, v := range values {
-		plain[i] = plainOf(v)
+		plain[i] = toParamValue(v)
 		places[string(sweeps.AppendPoint(nil, plain[i]))] = i
 	}
 	out := sweeps.TrialGroups{By: slices.DeleteFunc(slices.Clone(t.By), func(name string) bool { return name == pivot })}
 	texts := sweeps.ValueTexts(plain)
 	for i, v := range values {
-		name := pivot + "=" + v.plain()
+		name := pivot + "=" + v.plainText()
 		if v.kind == float && !format.Exact() {
 			name = pivot + "=" + texts[i]
 		}

@@ -71,7 +71,7 @@ func (q Question) Compiles(d *Dataset, show string) bool {
 
 // compile resolves the names in the question. groups is nil if the question asks for trials.
 func (q Question) compile(a *Answer) (found query, groups *grouping, err error) {
-	found = query{limit: q.Limit, order: a.bestFirst()}
+	found = query{limit: q.Limit, order: a.bestFirstOrder()}
 	if q.Where != "" {
 		if found.where, err = Compile(q.Where, a.Fields); err != nil {
 			return found, nil, fmt.Errorf("--where: %w", err)
@@ -89,8 +89,8 @@ func (q Question) compile(a *Answer) (found query, groups *grouping, err error) 
 		a.Hints = append(a.Hints, found.order.Hints()...)
 	}
 	if q.Pareto != "" {
-		if found.front, err = newFront(q.Pareto, a); err == nil && q.Front != nil {
-			found.front.given = setOf(q.Front)
+		if found.front, err = parseParetoFront(q.Pareto, a); err == nil && q.Front != nil {
+			found.front.rankedFront = setOf(q.Front)
 		}
 	}
 	return found, nil, err
@@ -99,7 +99,7 @@ func (q Question) compile(a *Answer) (found query, groups *grouping, err error) 
 // fieldsOf returns the names in the files of sweeps.
 func fieldsOf(files ...*spec.Spec) Fields {
 	objectives := ObjectivesOf(files...)
-	f := Fields{sweeps: len(files) > 1, limits: objectives.Limits}
+	f := Fields{isMultiSweep: len(files) > 1, constraints: objectives.Limits}
 	for _, file := range files {
 		for _, p := range file.Space.Parameters() {
 			f.AddParam(p.Name)

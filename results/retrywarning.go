@@ -10,13 +10,13 @@ import (
 // warnAboutRetries adds a hint if the question compares durations, and some trials had several attempts. A trial that resumed from a
 // checkpoint shortly before its end would otherwise look like the fastest.
 func (s *Selection) warnAboutRetries(q query, groups *grouping) error {
-	read, isDuration := q.fields(groups), func(f field) bool { return f.duration }
+	read, isDuration := q.fields(groups), func(f field) bool { return f.isDuration }
 	at := slices.IndexFunc(read, isDuration)
 	if at < 0 {
 		return nil
 	}
 	attempts, where := columns.Key{Name: columns.Attempts}, q.where
-	if where != nil && slices.ContainsFunc(where.read, isDuration) && !slices.ContainsFunc(where.read, func(f field) bool { return f.key == attempts }) {
+	if where != nil && slices.ContainsFunc(where.usedFields, isDuration) && !slices.ContainsFunc(where.usedFields, func(f field) bool { return f.key == attempts }) {
 		where = nil // the filter may have rejected a trial for its incomplete duration
 	}
 	trials, retried := 0, 0
@@ -38,10 +38,10 @@ func (s *Selection) warnAboutRetries(q query, groups *grouping) error {
 func (q query) fields(groups *grouping) (read []field) {
 	keys := q.order.keys
 	if q.where != nil {
-		read = append(read, q.where.read...)
+		read = append(read, q.where.usedFields...)
 	}
 	if groups != nil {
-		read = slices.Concat(read, groups.by, groups.of)
+		read = slices.Concat(read, groups.keyFields, groups.inputs)
 	}
 	if q.front != nil {
 		keys = slices.Concat(keys, q.front.keys)

@@ -10,7 +10,7 @@ import (
 
 // trainingRun identifies the attempt that produced a result. A trial that reuses the result has the same start time. The name of the
 // sweep would not do, because a later sweep may have the same name.
-type trainingRun struct{ index, started int64 }
+type trainingRun struct{ index, startTime int64 }
 
 func trainingRunOf(c Cursor) (run trainingRun, reused bool) {
 	run = trainingRun{c.Index, c.value(columns.Key{Name: columns.Started}).bits}
@@ -22,35 +22,35 @@ func trainingRunOf(c Cursor) (run trainingRun, reused bool) {
 	return run, reused
 }
 
-// copies lets a result that several sweeps share count once in each group. A copy is no new sample, and would narrow the interval.
-type copies struct {
-	counted map[trainingRun]map[*groupState]bool // has only the runs that were reused
-	skipped int
+// reusedResults lets a result that several sweeps share count once in each group. A copy is no new sample, and would narrow the interval.
+type reusedResults struct {
+	groupsByRun  map[trainingRun]map[*groupState]bool // has only the runs that were reused
+	skippedCount int
 }
 
-// findCopies finds the results that the sweeps have reused.
-func (s *Selection) findCopies() (*copies, error) {
-	k := &copies{counted: map[trainingRun]map[*groupState]bool{}}
-	if !s.Fields.sweeps || !s.Fields.reused {
+// findReusedResults finds the results that the sweeps have reused.
+func (s *Selection) findReusedResults() (*reusedResults, error) {
+	k := &reusedResults{groupsByRun: map[trainingRun]map[*groupState]bool{}}
+	if !s.Fields.isMultiSweep || !s.Fields.hasReusedTrials {
 		return k, nil
 	}
 	return k, s.scan(nil, nil, func(c Cursor, _ columns.Place) bool {
 		if run, reused := trainingRunOf(c); reused {
-			k.counted[run] = map[*groupState]bool{}
+			k.groupsByRun[run] = map[*groupState]bool{}
 		}
 		return true
 	})
 }
 
-// repeats reports whether a group already has the trial's result.
-func (k *copies) repeats(c Cursor, group *groupState) bool {
-	if len(k.counted) == 0 {
+// checkDuplicate reports whether a group already has the trial's result.
+func (k *reusedResults) checkDuplicate(c Cursor, group *groupState) bool {
+	if len(k.groupsByRun) == 0 {
 		return false
 	}
 	run, _ := trainingRunOf(c)
-	groups := k.counted[run]
+	groups := k.groupsByRun[run]
 	if groups[group] {
-		k.skipped++
+		k.skippedCount++
 		return true
 	}
 	if groups != nil {
@@ -59,9 +59,9 @@ func (k *copies) repeats(c Cursor, group *groupState) bool {
 	return false
 }
 
-func (k *copies) hints() []string {
-	if k.skipped == 0 {
+func (k *reusedResults) hints() []string {
+	if k.skippedCount == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("a result that several sweeps share counts once in its group; reused trials that are left out: %d", k.skipped)}
+	return []string{fmt.Sprintf("a result that several sweeps share counts once in its group; reused trials that are left out: %d", k.skippedCount)}
 }

@@ -91,7 +91,7 @@ func FromTrial(t *sweeps.Trial, objectives Objectives, now time.Time) Row {
 		r.Best[name], r.BestStep[name] = s.Best(goal)
 		r.Reached = max(r.Reached, s.LastStep)
 	}
-	r.limit(objectives.Limits, t.MetricRange)
+	r.checkConstraints(objectives.Limits, t.MetricRange)
 	return r
 }
 
@@ -102,20 +102,20 @@ func (c Cursor) Row() Row {
 		Index: c.Index, Trial: sweeps.TrialID(at(columns.Trial).str), State: sweeps.TrialState(at(columns.State).str),
 		Params: sweeps.Params{}, Attempts: int(at(columns.Attempts).bits), Worker: at(columns.Worker).str, Duration: c.duration(),
 		Class: sweeps.Class(at(columns.Class).str), Error: at(columns.Error).str,
-		Started: c.time(columns.Started), Ended: c.time(columns.Ended),
+		Started: c.timeValue(columns.Started), Ended: c.timeValue(columns.Ended),
 		Code: at(columns.Code).str, ReusedFrom: at(columns.ReusedFrom).str, Sweep: at(columns.Sweep).str,
 		Origin: sweeps.ParseOriginKind(at(columns.Origin).str),
 	}
 	for _, h := range c.batch.Heads() {
-		switch o := c.find(h.Key); {
-		case o.column == nil || !o.column.Has(c.place):
+		switch o := c.column(h.Key); {
+		case o.column == nil || !o.column.Has(c.row):
 		case h.Space == columns.Param:
-			put(r.Params, h, o.column.Value(c.place))
+			setNestedParam(r.Params, h, o.column.Value(c.row))
 		case h.Space == columns.Last:
 			if r.Metrics == nil {
 				r.Metrics = map[string]float64{}
 			}
-			r.Metrics[h.Name], _ = o.column.Float(c.place)
+			r.Metrics[h.Name], _ = o.column.Float(c.row)
 			if _, has := c.objectives.Goals[h.Name]; !has {
 				break
 			}
@@ -126,9 +126,9 @@ func (c Cursor) Row() Row {
 			r.BestStep[h.Name] = c.value(columns.Key{Space: bestStepSpace, Name: h.Name}).bits
 		}
 	}
-	r.Reached, _ = c.stopped()
-	r.limit(c.objectives.Limits, c.metricRange)
-	r.mark(c)
+	r.Reached, _ = c.earlyStopStep()
+	r.checkConstraints(c.objectives.Limits, c.metricRange)
+	r.readAnnotations(c)
 	return r
 }
 
@@ -154,8 +154,8 @@ func (r *Row) Stopped() bool {
 // Discarded reports whether a user discarded the trial's result; see [sweeps.Trial.Discarded].
 func (r *Row) Discarded() bool { return sweeps.Discarded(r.State, r.Class, len(r.Metrics)) }
 
-// put puts a parameter into its groups.
-func put(params map[string]any, h columns.Head, v any) {
+// setNestedParam puts a parameter into its groups.
+func setNestedParam(params map[string]any, h columns.Head, v any) {
 	name := h.Name
 	for i, group := range h.Path {
 		if i == len(h.Path)-1 {
@@ -179,14 +179,14 @@ func ParamsOf(rows []Row) []string {
 
 // ParamNames returns the names in n sets of parameters, in order of first appearance. A nested parameter is named group.name.
 func ParamNames(n int, params func(i int) sweeps.Params) []string {
-	var all names
+	var all orderedSet
 	for i := range n {
 		all.addLeaves(params(i))
 	}
 	return all.list
 }
 
-// seconds returns a duration as rows print and compare it: in seconds, rounded to milliseconds.
-func seconds(d time.Duration) float64 {
+// roundedSeconds returns a duration as rows print and compare it: in seconds, rounded to milliseconds.
+func roundedSeconds(d time.Duration) float64 {
 	return float64(d.Round(time.Millisecond).Milliseconds()) / 1000
 }

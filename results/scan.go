@@ -13,20 +13,20 @@ import (
 // scan visits the trials that match a filter, batch by batch, until fn returns false. If top is given, scan may
 // leave out trials that have no place in it.
 //
-// Most trials are filtered by column, not one by one: see Filter.narrow and topK.narrow.
+// Most trials are filtered by column, not one by one: see Filter.candidateRows and topK.candidateRows.
 func (s *Selection) scan(where *Filter, top *topK, fn func(c Cursor, p columns.Place) bool) error {
-	c := &cells{objectives: s.objectives, now: s.now}
+	c := &batchReader{objectives: s.objectives, now: s.now}
 	var places []uint32
 	for i, b := range s.batches {
-		c.move(s.sources[i], b)
-		var judged bool
-		places, judged = where.narrow(c, places)
-		if judged {
-			places = top.narrow(c, places)
+		c.setBatch(s.sources[i], b)
+		var allMatch bool
+		places, allMatch = where.candidateRows(c, places)
+		if allMatch {
+			places = top.candidateRows(c, places)
 		}
 		for _, place := range places {
-			at := c.at(int(place))
-			if !judged {
+			at := c.cursorAt(int(place))
+			if !allMatch {
 				if ok, err := where.match(at); err != nil {
 					return err
 				} else if !ok {
@@ -44,41 +44,41 @@ func (s *Selection) scan(where *Filter, top *topK, fn func(c Cursor, p columns.P
 	return nil
 }
 
-// condition is a part of a filter that reads only one column. So it has the same result for all trials with the same value.
-type condition struct {
-	test   func(Cursor) value
-	key    columns.Key
-	within *span // of the numbers for which it is true; nil if it does not compare them with a constant
+// columnCondition is a part of a filter that reads only one column. So it has the same result for all trials with the same value.
+type columnCondition struct {
+	test         func(Cursor) value
+	key          columns.Key
+	allowedRange *numberRange // of the numbers for which it is true; nil if it does not compare them with a constant
 }
 
-// conditions splits a filter at "and", and returns the leading parts that are conditions. all says that every part is one.
-func conditions(n ast.Node, source string, fields *Fields) (list []condition, all bool) {
+// splitColumnConditions splits a filter at "and", and returns the leading parts that are conditions. all says that every part is one.
+func splitColumnConditions(n ast.Node, source string, fields *Fields) (list []columnCondition, all bool) {
 	if both, ok := n.(*ast.BinaryNode); ok && (both.Operator == "and" || both.Operator == "&&") {
-		list, all = conditions(both.Left, source, fields)
+		list, all = splitColumnConditions(both.Left, source, fields)
 		if all { // later parts must not be evaluated for trials that an earlier part excludes
-			right, whole := conditions(both.Right, source, fields)
+			right, whole := splitColumnConditions(both.Right, source, fields)
 			return append(list, right...), whole
 		}
 		return list, false
 	}
 	c := &compiler{source: source, fields: fields}
-	part, err := c.truth(n)
-	if err != nil || len(c.read) == 0 {
+	part, err := c.compileBoolean(n)
+	if err != nil || len(c.usedFields) == 0 {
 		return nil, false
 	}
-	for _, f := range c.read {
-		if f.key != c.read[0].key || f.key.Name == "" {
+	for _, f := range c.usedFields {
+		if f.key != c.usedFields[0].key || f.key.Name == "" {
 			return nil, false
 		}
 	}
-	return []condition{{test: part.eval, key: c.read[0].key, within: comparesNumber(n)}}, true
+	return []columnCondition{{test: part.eval, key: c.usedFields[0].key, allowedRange: rangeOfComparison(n)}}, true
 }
 
-// span is a range of numbers, including its ends.
-type span struct{ least, most float64 }
+// numberRange is a range of numbers, including its ends.
+type numberRange struct{ low, high float64 }
 
-// comparesNumber returns the range that a comparison of a name with a number allows; nil for other nodes.
-func comparesNumber(n ast.Node) *span {
+// rangeOfComparison returns the range that a comparison of a name with a number allows; nil for other nodes.
+func rangeOfComparison(n ast.Node) *numberRange {
 	both, ok := n.(*ast.BinaryNode)
 	if !ok {
 		return nil
@@ -86,15 +86,15 @@ func comparesNumber(n ast.Node) *span {
 	name := both.Left
 	number := both.Right
 	op := both.Operator
-	if segmentsOf(name) == nil {
+	if nameSegments(name) == nil {
 		name, number = number, name
 		op = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<=", "==": "=="}[op]
 	}
-	if segmentsOf(name) == nil {
+	if nameSegments(name) == nil {
 		return nil
 	}
 	var limit float64
-	switch v, _ := literal(number); v := v.(type) {
+	switch v, _ := literalValue(number); v := v.(type) {
 	case float64:
 		limit = v
 	case int64:
@@ -111,34 +111,34 @@ func comparesNumber(n ast.Node) *span {
 	}
 	switch op {
 	case "<":
-		return &span{math.Inf(-1), math.Nextafter(from, math.Inf(-1))}
+		return &numberRange{math.Inf(-1), math.Nextafter(from, math.Inf(-1))}
 	case "<=":
-		return &span{math.Inf(-1), to}
+		return &numberRange{math.Inf(-1), to}
 	case ">":
-		return &span{math.Nextafter(to, math.Inf(1)), math.Inf(1)}
+		return &numberRange{math.Nextafter(to, math.Inf(1)), math.Inf(1)}
 	case ">=":
-		return &span{from, math.Inf(1)}
+		return &numberRange{from, math.Inf(1)}
 	case "==":
-		return &span{from, to}
+		return &numberRange{from, to}
 	}
 	return nil
 }
 
-// narrow keeps the places of the trials whose value is in the range.
-func (s span) narrow(values []float64, places []uint32) (left []uint32) {
+// filterRows keeps the places of the trials whose value is in the range.
+func (s numberRange) filterRows(values []float64, places []uint32) (left []uint32) {
 	n := 0
 	for _, at := range places {
 		places[n] = at
-		if v := values[at]; v >= s.least && v <= s.most { // false for NaN, which also stands for a missing value
+		if v := values[at]; v >= s.low && v <= s.high { // false for NaN, which also stands for a missing value
 			n++
 		}
 	}
 	return places[:n]
 }
 
-// narrow returns the places of the trials of a batch that may match the filter. judged says that all of them
+// candidateRows returns the places of the trials of a batch that may match the filter. judged says that all of them
 // match. places is memory to reuse.
-func (f *Filter) narrow(c *cells, places []uint32) (left []uint32, judged bool) {
+func (f *Filter) candidateRows(c *batchReader, places []uint32) (kept []uint32, allMatch bool) {
 	all := func() []uint32 {
 		places = slices.Grow(places[:0], c.batch.Rows())[:c.batch.Rows()]
 		for i := range places {
@@ -146,34 +146,34 @@ func (f *Filter) narrow(c *cells, places []uint32) (left []uint32, judged bool) 
 		}
 		return places
 	}
-	left = all()
+	kept = all()
 	if f == nil {
-		return left, true
+		return kept, true
 	}
-	for i := range f.first {
+	for i := range f.columnConditions {
 		var ok bool
-		if left, ok = f.first[i].narrow(c, left); !ok {
+		if kept, ok = f.columnConditions[i].filterRows(c, kept); !ok {
 			return all(), false
 		}
 	}
-	return left, f.whole
+	return kept, f.isFullyColumnar
 }
 
-// narrow keeps the places of the trials for which the condition is true. ok is false if the condition makes no
+// filterRows keeps the places of the trials for which the condition is true. ok is false if the condition makes no
 // sense for a trial. Then the whole filter has to find the first such trial.
-func (cond *condition) narrow(c *cells, places []uint32) (left []uint32, ok bool) {
-	o := c.find(cond.key)
-	if o.measured() && cond.within != nil {
-		return cond.within.narrow(o.floats(), places), true
+func (cond *columnCondition) filterRows(c *batchReader, places []uint32) (left []uint32, ok bool) {
+	o := c.column(cond.key)
+	if o.isFloat() && cond.allowedRange != nil {
+		return cond.allowedRange.filterRows(o.floats(), places), true
 	}
-	test := func(place uint32) value { return cond.test(Cursor{cells: c, place: int(place)}) } // no column is the index
+	test := func(place uint32) value { return cond.test(Cursor{batchReader: c, row: int(place)}) } // no column is the index
 	left = places[:0]
 	if o.column != nil && !o.column.Coded() {
 		for _, at := range places {
 			switch v := test(at); {
 			case v.kind == fault:
 				return nil, false
-			case v.truth():
+			case v.isTrue():
 				left = append(left, at)
 			}
 		}
@@ -196,7 +196,7 @@ func (cond *condition) narrow(c *cells, places []uint32) (left []uint32, ok bool
 				return nil, false
 			}
 			known[code] = unwanted
-			if v.truth() {
+			if v.isTrue() {
 				known[code] = wanted
 			}
 		}
@@ -207,19 +207,19 @@ func (cond *condition) narrow(c *cells, places []uint32) (left []uint32, ok bool
 	return left, true
 }
 
-// narrow leaves out trials whose first key alone puts them behind all rows in the top.
-func (t *topK) narrow(c *cells, places []uint32) []uint32 {
-	if t != nil && t.keeping {
-		places = narrowToLimits(c, places)
+// candidateRows leaves out trials whose first key alone puts them behind all rows in the top.
+func (t *topK) candidateRows(c *batchReader, places []uint32) []uint32 {
+	if t != nil && t.feasibleOnly {
+		places = narrowToFeasible(c, places)
 	}
 	if t == nil || len(t.list) < t.k {
 		return places
 	}
 	key, last := t.order.keys[0], t.list[0].keys[0]
-	if key.field.key.Name == "" || !last.kind.number() || last.nan() {
+	if key.field.key.Name == "" || !last.kind.isNumber() || last.isNaN() {
 		return places
 	}
-	o := c.find(key.field.key)
+	o := c.column(key.field.key)
 	if o.column == nil {
 		return places[:0] // missing values come last
 	}
@@ -236,11 +236,11 @@ func (t *topK) narrow(c *cells, places []uint32) []uint32 {
 		}
 		return left
 	}
-	if !o.measured() {
+	if !o.isFloat() {
 		return places
 	}
 	if key.descending {
-		return span{last.float(), math.Inf(1)}.narrow(o.floats(), places)
+		return numberRange{last.float(), math.Inf(1)}.filterRows(o.floats(), places)
 	}
-	return span{math.Inf(-1), last.float()}.narrow(o.floats(), places)
+	return numberRange{math.Inf(-1), last.float()}.filterRows(o.floats(), places)
 }

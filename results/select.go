@@ -17,7 +17,7 @@ type Selection struct {
 	batches []*columns.Batch
 	sources []*Source // of each batch
 	now     time.Time
-	picks   []columns.Place
+	places  []columns.Place
 }
 
 // SelectFrom answers a question about the trials of one sweep or of several. It reads only the columns that the question
@@ -33,7 +33,7 @@ func (s Selection) answer(q Question) (*Selection, error) {
 	case err != nil:
 		return nil, err
 	case groups != nil:
-		err = groups.run(query, &s)
+		err = groups.groupTrials(query, &s)
 	default:
 		err = s.run(query)
 		s.Hints = append(s.Hints, query.front.hints()...)
@@ -55,7 +55,7 @@ func selectionOf(sources []Source, now time.Time) Selection {
 		s.Hints = append(s.Hints, note)
 	}
 	for i := range sources {
-		s.Fields.marked = s.Fields.marked || len(sources[i].Marks) > 0
+		s.Fields.hasAnnotations = s.Fields.hasAnnotations || len(sources[i].Marks) > 0
 		for _, b := range sources[i].Batches {
 			s.batches, s.sources = append(s.batches, b), append(s.sources, &sources[i])
 			s.Fields.Observe(b, s.objectives)
@@ -65,14 +65,14 @@ func selectionOf(sources []Source, now time.Time) Selection {
 }
 
 // Count returns how many trials were found.
-func (s *Selection) Count() int { return len(s.picks) }
+func (s *Selection) Count() int { return len(s.places) }
 
 // query selects trials, and says in which order and how many.
 type query struct {
 	where *Filter // nil for all
 	order Order
 	limit int // 0 for no limit
-	front *front
+	front *paretoFront
 }
 
 // run finds the trials that a query selects.
@@ -82,45 +82,45 @@ func (s *Selection) run(q query) error {
 	case q.front != nil:
 		err := s.scan(q.where, nil, func(c Cursor, p columns.Place) bool {
 			if q.front.add(c) {
-				s.picks = append(s.picks, p)
+				s.places = append(s.places, p)
 			}
 			return true
 		})
-		all := s.picks
-		s.picks = nil
-		for _, i := range q.front.first() {
-			s.picks = append(s.picks, all[i])
+		all := s.places
+		s.places = nil
+		for _, i := range q.front.nonDominatedPositions() {
+			s.places = append(s.places, all[i])
 		}
-		return cmp.Or(err, s.order(q.order, q.limit))
+		return cmp.Or(err, s.sortAndLimit(q.order, q.limit))
 	case len(keys) == 0:
 		return s.scan(q.where, nil, func(_ Cursor, p columns.Place) bool {
-			s.picks = append(s.picks, p)
-			return q.limit == 0 || len(s.picks) < q.limit
+			s.places = append(s.places, p)
+			return q.limit == 0 || len(s.places) < q.limit
 		})
 	case q.limit > 0:
 		return s.selectTop(q)
 	case !slices.ContainsFunc(keys, func(k sortKey) bool { return k.field.kind != float }):
-		return s.sortNumbers(q.where, keys)
+		return s.sortByNumbers(q.where, keys)
 	}
 	err := s.scan(q.where, nil, func(_ Cursor, p columns.Place) bool {
-		s.picks = append(s.picks, p)
+		s.places = append(s.places, p)
 		return true
 	})
-	return cmp.Or(err, s.order(q.order, 0))
+	return cmp.Or(err, s.sortAndLimit(q.order, 0))
 }
 
 // selectTop finds the first trials of a query that has an order and a limit, without sorting the others.
 func (s *Selection) selectTop(q query) error {
-	if q.order.byLimits() { // usually enough trials keep the limits, and are found by column
-		top := &topK{order: Order{q.order.keys[1:]}, k: q.limit, keeping: true}
+	if q.order.sortsFeasibleFirst() { // usually enough trials keep the limits, and are found by column
+		top := &topK{order: Order{q.order.keys[1:]}, k: q.limit, feasibleOnly: true}
 		err := s.scan(q.where, top, func(c Cursor, p columns.Place) bool {
-			if c.objectives.Limits.Violation(c.last) == 0 && !c.abandoned() {
+			if c.objectives.Limits.Violation(c.lastValue) == 0 && !c.isFailedOrCancelled() {
 				top.offer(c, p)
 			}
 			return true
 		})
 		if err != nil || len(top.list) == q.limit {
-			s.take(top.order, top.list)
+			s.setSorted(top.order, top.list)
 			return err
 		}
 	}
@@ -129,42 +129,42 @@ func (s *Selection) selectTop(q query) error {
 		top.offer(c, p)
 		return true
 	})
-	s.take(q.order, top.list)
+	s.setSorted(q.order, top.list)
 	return err
 }
 
-// order sorts the trials that were found, and keeps only the first limit trials, unless limit is 0.
-func (s *Selection) order(o Order, limit int) error {
-	list := make([]ranked, len(s.picks))
-	err := s.each(func(at int, c Cursor) { list[at] = o.rank(c, s.picks[at], nil) })
-	s.take(o, list)
+// sortAndLimit sorts the trials that were found, and keeps only the first limit trials, unless limit is 0.
+func (s *Selection) sortAndLimit(o Order, limit int) error {
+	list := make([]sortEntry, len(s.places))
+	err := s.forEachTrial(func(at int, c Cursor) { list[at] = o.entryOf(c, s.places[at], nil) })
+	s.setSorted(o, list)
 	if limit > 0 && limit < len(list) {
-		s.picks = s.picks[:limit]
+		s.places = s.places[:limit]
 	}
 	return err
 }
 
-// take replaces the trials that were found by the trials of a list, which it sorts.
-func (s *Selection) take(o Order, list []ranked) {
+// setSorted replaces the trials that were found by the trials of a list, which it sorts.
+func (s *Selection) setSorted(o Order, list []sortEntry) {
 	slices.SortFunc(list, o.compare)
-	s.picks = make([]columns.Place, len(list))
+	s.places = make([]columns.Place, len(list))
 	for i, r := range list {
-		s.picks[i] = placeOf(r.place)
+		s.places[i] = decodePlace(r.place)
 	}
 }
 
-// sortNumbers sorts by keys that are all numbers. This needs little memory, even for a million trials.
-func (s *Selection) sortNumbers(where *Filter, keys []sortKey) error {
+// sortByNumbers sorts by keys that are all numbers. This needs little memory, even for a million trials.
+func (s *Selection) sortByNumbers(where *Filter, keys []sortKey) error {
 	if len(keys) == 1 {
-		return s.sortNumber(where, keys[0])
+		return s.sortByNumber(where, keys[0])
 	}
 	var all []uint64 // the keys of each trial, and its place
 	width := len(keys) + 1
 	err := s.scan(where, nil, func(c Cursor, p columns.Place) bool {
 		for _, k := range keys {
-			all = append(all, sortable(k.field.get(c), k.descending))
+			all = append(all, sortableBits(k.field.get(c), k.descending))
 		}
-		all = append(all, rankOf(p))
+		all = append(all, encodePlace(p))
 		return true
 	})
 	order := make([]uint32, len(all)/width)
@@ -174,22 +174,22 @@ func (s *Selection) sortNumbers(where *Filter, keys []sortKey) error {
 	slices.SortFunc(order, func(a, b uint32) int {
 		return slices.Compare(all[int(a)*width:(int(a)+1)*width], all[int(b)*width:(int(b)+1)*width])
 	})
-	s.picks = make([]columns.Place, len(order))
+	s.places = make([]columns.Place, len(order))
 	for i, at := range order {
-		s.picks[i] = placeOf(all[(int(at)+1)*width-1])
+		s.places[i] = decodePlace(all[(int(at)+1)*width-1])
 	}
 	return err
 }
 
-// sortNumber sorts by one number.
-func (s *Selection) sortNumber(where *Filter, k sortKey) error {
+// sortByNumber sorts by one number.
+func (s *Selection) sortByNumber(where *Filter, k sortKey) error {
 	type keyed struct{ key, place uint64 }
 	var all []keyed
 	if where == nil { // a slice that grows takes twice the memory, but with a filter the length is unknown
 		all = make([]keyed, 0, s.Trials())
 	}
 	err := s.scan(where, nil, func(c Cursor, p columns.Place) bool {
-		all = append(all, keyed{sortable(k.field.get(c), k.descending), rankOf(p)})
+		all = append(all, keyed{sortableBits(k.field.get(c), k.descending), encodePlace(p)})
 		return true
 	})
 	slices.SortFunc(all, func(a, b keyed) int {
@@ -198,9 +198,9 @@ func (s *Selection) sortNumber(where *Filter, k sortKey) error {
 		}
 		return cmp.Compare(a.place, b.place)
 	})
-	s.picks = make([]columns.Place, len(all))
+	s.places = make([]columns.Place, len(all))
 	for i := range all {
-		s.picks[i] = placeOf(all[i].place)
+		s.places[i] = decodePlace(all[i].place)
 	}
 	return err
 }
@@ -213,18 +213,20 @@ func (s *Selection) Trials() (n int) {
 	return n
 }
 
-// rankOf returns a number that sorts as the trials' indices do. placeOf converts it back to the place.
-func rankOf(p columns.Place) uint64 { return uint64(p.Batch)<<32 | uint64(p.Row) }
+// encodePlace returns a number that sorts as the trials' indices do. decodePlace converts it back to the place.
+func encodePlace(p columns.Place) uint64 { return uint64(p.Batch)<<32 | uint64(p.Row) }
 
-func placeOf(n uint64) columns.Place { return columns.Place{Batch: uint32(n >> 32), Row: uint32(n)} }
+func decodePlace(n uint64) columns.Place {
+	return columns.Place{Batch: uint32(n >> 32), Row: uint32(n)}
+}
 
-// sortable returns a number that sorts as compareKeys sorts the value, which is a number or missing. In both
+// sortableBits returns a number that sorts as compareKeys sorts the value, which is a number or missing. In both
 // directions, NaN comes after the numbers, and missing values come last.
-func sortable(v value, descending bool) uint64 {
+func sortableBits(v value, descending bool) uint64 {
 	switch {
-	case !v.kind.number():
+	case !v.kind.isNumber():
 		return math.MaxUint64
-	case v.nan():
+	case v.isNaN():
 		return math.MaxUint64 - 1
 	}
 	bits := math.Float64bits(v.float() + 0) // -0 is 0
@@ -241,8 +243,8 @@ func sortable(v value, descending bool) uint64 {
 
 // Indices returns the indices of the trials, in the order of the answer.
 func (s *Selection) Indices() ([]int64, error) {
-	out := make([]int64, len(s.picks))
-	err := s.each(func(at int, c Cursor) { out[at] = c.Index })
+	out := make([]int64, len(s.places))
+	err := s.forEachTrial(func(at int, c Cursor) { out[at] = c.Index })
 	return out, err
 }
 
@@ -252,17 +254,17 @@ func (s *Selection) NumbersByIndex(column string) (map[int64]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	numbers := make(map[int64]float64, len(s.picks))
-	err = s.each(func(_ int, c Cursor) { numbers[c.Index] = f.get(c).floatOrNaN() })
+	numbers := make(map[int64]float64, len(s.places))
+	err = s.forEachTrial(func(_ int, c Cursor) { numbers[c.Index] = f.get(c).floatOrNaN() })
 	return numbers, err
 }
 
 // Read returns the trials as rows with all fields, but without a Record.
 func (s *Selection) Read() ([]Row, error) {
-	rows := make([]Row, len(s.picks))
-	err := s.each(func(at int, c Cursor) {
+	rows := make([]Row, len(s.places))
+	err := s.forEachTrial(func(at int, c Cursor) {
 		rows[at] = c.Row()
-		if s.Fields.sweeps {
+		if s.Fields.isMultiSweep {
 			rows[at].Sweep = c.source.Name
 		}
 	})
@@ -273,8 +275,8 @@ const (
 	// pageRows is the least number of trials that Gather collects at once. Each page reads the columns of all
 	// its batches, so few large pages cost less than many small ones.
 	pageRows = 1 << 16
-	// mostPages limits how often the columns are read. Otherwise ten times the trials would take a hundred times as long.
-	mostPages = 16
+	// maxPages limits how often the columns are read. Otherwise ten times the trials would take a hundred times as long.
+	maxPages = 16
 	// messageRows is how many trials a batch for the reader has. The reader has no use for more at once.
 	messageRows = 1 << 13
 )
@@ -295,24 +297,24 @@ func (s *Selection) Gather(show string, fn func(batch []byte) error) error {
 func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 	list = withOperands(list) // the receiver evaluates expressions
 	// A column reads the same fields of every trial, so a trial without values shows which fields are needed.
-	probe := Cursor{cells: &cells{objectives: s.objectives}}
+	probe := Cursor{batchReader: &batchReader{objectives: s.objectives}}
 	for _, c := range list {
 		c.field.get(probe)
 	}
-	probe.stopped() // tables say it in the column of the state
+	probe.earlyStopStep() // tables say it in the column of the state
 	// The receiver's ranking needs Row.Recovered.
 	for _, l := range s.objectives.Limits {
 		probe.metricRange(l.Metric)
 	}
 	wanted := map[columns.Key]bool{{Name: columns.Origin}: true}
-	for _, o := range probe.cells.open {
-		wanted[probe.cells.real(o.key)] = true
+	for _, o := range probe.batchReader.openColumns {
+		wanted[probe.batchReader.storedKey(o.key)] = true
 	}
 	isWanted := func(k columns.Key) bool { return wanted[k] }
-	computes := slices.ContainsFunc(list, func(c Column) bool { return c.computed() })
-	rows := max(pageRows, len(s.picks)/mostPages+1)
-	for rest := s.picks; len(rest) > 0; {
-		if whole := s.whole(rest); whole > 0 && !computes {
+	computes := slices.ContainsFunc(list, func(c Column) bool { return c.isComputed() })
+	rows := max(pageRows, len(s.places)/maxPages+1)
+	for rest := s.places; len(rest) > 0; {
+		if whole := s.leadingFullBatchSize(rest); whole > 0 && !computes {
 			b, err := s.batches[rest[0].Batch].Choose(isWanted)
 			if err == nil {
 				err = fn(b)
@@ -325,7 +327,7 @@ func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 		}
 		page := rest[:min(len(rest), rows)]
 		rest = rest[len(page):]
-		more, err := s.computed(list, page)
+		more, err := s.computeColumns(list, page)
 		if err != nil {
 			return err
 		}
@@ -343,9 +345,9 @@ func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 	return nil
 }
 
-// whole returns the size of the first batch in picks, if picks begin with all its trials in order. Otherwise it returns
+// leadingFullBatchSize returns the size of the first batch in picks, if picks begin with all its trials in order. Otherwise it returns
 // 0, and also for a batch of more than messageRows trials.
-func (s *Selection) whole(picks []columns.Place) int {
+func (s *Selection) leadingFullBatchSize(picks []columns.Place) int {
 	first := picks[0].Batch
 	rows := s.batches[first].Rows()
 	if rows > len(picks) || rows > messageRows {
@@ -359,22 +361,22 @@ func (s *Selection) whole(picks []columns.Place) int {
 	return rows
 }
 
-// computed reports whether the column is in no batch.
-func (c Column) computed() bool {
-	return c.field.key == columns.Key{Name: columns.Sweep} || c.field.points != nil || c.field.mark
+// isComputed reports whether the column is in no batch.
+func (c Column) isComputed() bool {
+	return c.field.key == columns.Key{Name: columns.Sweep} || c.field.points != nil || c.field.isAnnotation
 }
 
-// computed returns the columns in list that are in no batch.
-func (s *Selection) computed(list []Column, page []columns.Place) (more []columns.Extra, err error) {
+// computeColumns returns the columns in list that are in no batch.
+func (s *Selection) computeColumns(list []Column, page []columns.Place) (more []columns.Extra, err error) {
 	for _, c := range list {
 		switch {
 		case c.field.key == columns.Key{Name: columns.Sweep}:
 			more = append(more, columns.Extra{Key: c.field.key, Text: func(at int) string { return s.sources[page[at].Batch].Name }})
-		case c.field.points != nil || c.field.mark:
+		case c.field.points != nil || c.field.isAnnotation:
 			values := make([]value, len(page))
-			err = cmp.Or(err, s.eachOf(page, func(at int, in Cursor) { values[at] = c.field.get(in) }))
+			err = cmp.Or(err, s.forEachTrialAt(page, func(at int, in Cursor) { values[at] = c.field.get(in) }))
 			extra := columns.Extra{Key: columns.Key{Space: columns.Series, Name: c.field.name}}
-			if c.field.mark {
+			if c.field.isAnnotation {
 				extra.Space = columns.Field
 			}
 			if c.field.kind == text {
@@ -388,10 +390,12 @@ func (s *Selection) computed(list []Column, page []columns.Place) (more []column
 	return more, err
 }
 
-// each visits the trials batch by batch, so that each batch is opened once. at is the trial's place in the answer.
-func (s *Selection) each(fn func(at int, c Cursor)) error { return s.eachOf(s.picks, fn) }
+// forEachTrial visits the trials batch by batch, so that each batch is opened once. at is the trial's place in the answer.
+func (s *Selection) forEachTrial(fn func(at int, c Cursor)) error {
+	return s.forEachTrialAt(s.places, fn)
+}
 
-func (s *Selection) eachOf(picks []columns.Place, fn func(at int, c Cursor)) error {
+func (s *Selection) forEachTrialAt(picks []columns.Place, fn func(at int, c Cursor)) error {
 	order := make([]uint32, len(picks))
 	for i := range order {
 		order[i] = uint32(i)
@@ -399,13 +403,13 @@ func (s *Selection) eachOf(picks []columns.Place, fn func(at int, c Cursor)) err
 	slices.SortFunc(order, func(a, b uint32) int {
 		return cmp.Or(cmp.Compare(picks[a].Batch, picks[b].Batch), cmp.Compare(picks[a].Row, picks[b].Row))
 	})
-	c := &cells{objectives: s.objectives, now: s.now}
+	c := &batchReader{objectives: s.objectives, now: s.now}
 	for i, at := range order {
 		p := picks[at]
 		if i == 0 || p.Batch != picks[order[i-1]].Batch {
-			c.move(s.sources[p.Batch], s.batches[p.Batch])
+			c.setBatch(s.sources[p.Batch], s.batches[p.Batch])
 		}
-		fn(int(at), c.at(int(p.Row)))
+		fn(int(at), c.cursorAt(int(p.Row)))
 		if c.err != nil {
 			break
 		}

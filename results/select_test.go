@@ -35,20 +35,20 @@ func (q Question) alone(file *spec.Spec, trials []*sweeps.Trial, now time.Time) 
 		return nil, err
 	}
 	if found.where != nil {
-		found.where.first, found.where.whole = nil, false
+		found.where.columnConditions, found.where.isFullyColumnar = nil, false
 	}
 	order, limit := found.order, found.limit
 	switch {
 	case groups != nil:
-		return &s.Answer, groups.run(found, &s)
+		return &s.Answer, groups.groupTrials(found, &s)
 	case found.front == nil:
 		found.order, found.limit = Order{}, 0
 	}
-	if err := cmp.Or(s.run(found), s.order(order, limit)); err != nil {
+	if err := cmp.Or(s.run(found), s.sortAndLimit(order, limit)); err != nil {
 		return nil, err
 	}
 	s.Hints = append(s.Hints, found.front.hints()...)
-	for _, p := range s.picks {
+	for _, p := range s.places {
 		s.Rows = append(s.Rows, FromTrial(trials[p.Batch], s.objectives, now))
 	}
 	return &s.Answer, nil

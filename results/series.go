@@ -61,7 +61,7 @@ func NewSeriesWriter(w io.Writer, format Format, layout Layout) (*Writer[SeriesR
 	if format.Exact() {
 		trial = []heading{{name: "trial", style: styleID}, {name: "index"}}
 	}
-	return newWriter(w, format, shape[SeriesRow]{
+	return newWriter(w, format, rowSchema[SeriesRow]{
 		headings: append(trial, []heading{
 			{name: "metric"}, {name: "step"}, {name: "value", style: styleMetric}, {name: "time", style: styleID},
 		}...),
@@ -72,7 +72,7 @@ func NewSeriesWriter(w io.Writer, format Format, layout Layout) (*Writer[SeriesR
 			return append(cells, intValue(r.Index), textValue(r.Metric),
 				intValue(r.Step), floatValue(r.Value), r.time())
 		},
-		object: (*SeriesRow).AppendJSON,
-		empty:  "no values have been recorded",
+		object:    (*SeriesRow).AppendJSON,
+		emptyText: "no values have been recorded",
 	}, layout)
 }

@@ -45,5 +45,5 @@ func writeSeries(w io.Writer, format Format, rows []SeriesRow) error {
 	if err != nil {
 		return err
 	}
-	return out.all(rows)
+	return out.writeAllAndClose(rows)
 }

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// fewTrials is the size up to which reading all rows is faster than selecting some.
-	fewTrials = 2000
-	// shortlisted is how many configurations of each part are selected by each criterion.
-	shortlisted = 50
+	// maxTrialsWithoutShortlist is the size up to which reading all rows is faster than selecting some.
+	maxTrialsWithoutShortlist = 2000
+	// shortlistSize is how many configurations of each part are selected by each criterion.
+	shortlistSize = 50
 )
 
 // Shortlist returns the trials that a ranking needs to find the best configurations: all trials of a small sweep. For a large one, it scans
@@ -36,40 +36,40 @@ func (d *Dataset) shortlist(include []int64) (*Selection, error) {
 	file, unique := d.sweep.File, d.hasUniqueConfigurations()
 	severalGoals := len(file.Objectives()) > 1
 	needsFrontOfMeans := severalGoals && !unique
-	if d.Trials() <= fewTrials || file.Budget != nil || file.Settle != nil || needsFrontOfMeans {
+	if d.Trials() <= maxTrialsWithoutShortlist || file.Budget != nil || file.Settle != nil || needsFrontOfMeans {
 		return d.Where("")
 	}
 	chosen := setOf(include)
 	// A stopped trial may lead by its value and still not count, so the complete trials are also searched on their own.
 	for _, where := range []string{"", `state == "finished" and class != "` + string(sweeps.ClassStopped) + `"`} {
-		q, _, err := Question{Where: where, Limit: shortlisted}.compile(&Answer{Objective: d.Objective, Fields: d.Fields, objectives: d.objectives})
+		q, _, err := Question{Where: where, Limit: shortlistSize}.compile(&Answer{Objective: d.Objective, Fields: d.Fields, objectives: d.objectives})
 		if err != nil {
 			return nil, err
 		}
 		queries := []query{q}
-		if name := d.Objective.Name; where != "" && d.Fields.peaked[name] {
+		if name := d.Objective.Name; where != "" && d.Fields.bestDiffersFromLast[name] {
 			byLast := Order{[]sortKey{{field: metricField(name), descending: d.Objective.Goal == sweeps.Maximize}}}
-			queries = append(queries, query{where: q.where, order: byLast, limit: shortlisted})
+			queries = append(queries, query{where: q.where, order: byLast, limit: shortlistSize})
 		}
 		if severalGoals {
-			queries = append(queries, query{where: q.where, front: frontOf(file.Objectives())})
+			queries = append(queries, query{where: q.where, front: newParetoFront(file.Objectives())})
 		}
 		for _, q := range queries {
 			s := d.Selection
 			if err := s.run(q); err != nil {
 				return nil, err
 			}
-			if err := s.each(func(_ int, c Cursor) { chosen[c.Index] = true }); err != nil {
+			if err := s.forEachTrial(func(_ int, c Cursor) { chosen[c.Index] = true }); err != nil {
 				return nil, err
 			}
 		}
 	}
 	s := d.Selection
 	if unique {
-		s.pick(chosen)
+		s.selectIndices(chosen)
 		return &s, nil
 	}
-	return &s, s.pickConfigurations(file, chosen)
+	return &s, s.selectLeadingConfigurations(file, chosen)
 }
 
 // hasUniqueConfigurations reports whether each trial has its own configuration, and all trials are compared with each other.
@@ -83,42 +83,42 @@ func (d *Dataset) hasUniqueConfigurations() bool {
 	})
 }
 
-// pick selects the trials with the given indices. It opens only the batches that may have one.
-func (s *Selection) pick(indices map[int64]bool) {
-	c := &cells{objectives: s.objectives, now: s.now}
+// selectIndices selects the trials with the given indices. It opens only the batches that may have one.
+func (s *Selection) selectIndices(indices map[int64]bool) {
+	c := &batchReader{objectives: s.objectives, now: s.now}
 	sorted := slices.Sorted(maps.Keys(indices))
 	for i, b := range s.batches {
 		first, last := b.Range()
 		if at, _ := slices.BinarySearch(sorted, first); at == len(sorted) || sorted[at] > last {
 			continue
 		}
-		c.move(s.sources[i], b)
+		c.setBatch(s.sources[i], b)
 		for row := range b.Rows() {
-			if indices[c.at(row).Index] {
-				s.picks = append(s.picks, columns.Place{Batch: uint32(i), Row: uint32(row)})
+			if indices[c.cursorAt(row).Index] {
+				s.places = append(s.places, columns.Place{Batch: uint32(i), Row: uint32(row)})
 			}
 		}
 	}
 }
 
-// league has configurations that the ranking orders by violation and mean alone. Each league has its own leaders, so that the
+// rankingTier has configurations that the ranking orders by violation and mean alone. Each league has its own leaders, so that the
 // shortlist has the winner however the ranking orders the leagues.
-type league struct {
+type rankingTier struct {
 	part              uint64
 	diverged, stopped bool // some of their seeds
 }
 
-// tally sums the results of a configuration's trials.
-type tally struct {
-	league      league
+// configurationTotals sums the results of a configuration's trials.
+type configurationTotals struct {
+	tier        rankingTier
 	feasibility sweeps.Feasibility
 	// The costs of the complete trials, of those and the stopped ones, and of the last values of the complete ones.
 	sums, counts [3]float64
 	chosen       bool
 }
 
-// pickConfigurations selects all trials of the leading configurations of each part, and of those that have a chosen trial.
-func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) error {
+// selectLeadingConfigurations selects all trials of the leading configurations of each part, and of those that have a chosen trial.
+func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int64]bool) error {
 	keys := map[spec.Role][]columns.Key{}
 	for _, name := range s.Fields.Varying() {
 		role := file.RoleOf(name).Role
@@ -130,17 +130,17 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 		for _, k := range keys {
 			v := c.value(k)
 			own := uint64(missing)
-			if v.kind.number() {
+			if v.kind.isNumber() {
 				own = math.Float64bits(v.float())
 			} else if v.kind != missing && !configurations.IsOutputPath(k.Name, v.str) {
-				own = maphash.String(seed, v.plain())
+				own = maphash.String(seed, v.plainText())
 			}
 			high, low := bits.Mul64(sum^own^0x9e3779b97f4a7c15, 0xd1342543de82ef95) // a collision only lengthens or perturbs the shortlist
 			sum = high ^ low
 		}
 		return sum
 	}
-	tallies := make([]tally, 0, int64(s.Trials())/file.PlannedTrials())
+	tallies := make([]configurationTotals, 0, int64(s.Trials())/file.PlannedTrials())
 	var previous uint64
 	var at int32
 	places, tallyOf := map[uint64]int32{}, make([]int32, 0, s.Trials())
@@ -153,7 +153,7 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 			at, known = places[key]
 			if !known {
 				at = int32(len(tallies))
-				places[key], tallies = at, append(tallies, tally{league: league{part: part}})
+				places[key], tallies = at, append(tallies, configurationTotals{tier: rankingTier{part: part}})
 			}
 			previous = key
 		}
@@ -163,13 +163,13 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 		t.chosen = t.chosen || chosen[c.Index] || checked
 		completion := c.completion(s.Objective.Name)
 		stopped := completion == sweeps.CompletionStopped
-		t.league.stopped = t.league.stopped || stopped
-		t.league.diverged = t.league.diverged || completion == sweeps.CompletionDiverged
+		t.tier.stopped = t.tier.stopped || stopped
+		t.tier.diverged = t.tier.diverged || completion == sweeps.CompletionDiverged
 		t.feasibility.Add(completion, c.objectives.Limits.Check(c.metricRange))
 		if !completion.HasResult(v) {
 			return true
 		}
-		for i, v := range [3]float64{v, v, c.last(s.Objective.Name)} {
+		for i, v := range [3]float64{v, v, c.lastValue(s.Objective.Name)} {
 			if i == 1 || !stopped {
 				t.sums[i], t.counts[i] = t.sums[i]+goal.Cost(v), t.counts[i]+1
 			}
@@ -185,7 +185,7 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 	next := 0
 	return s.scan(nil, nil, func(_ Cursor, p columns.Place) bool {
 		if tallies[tallyOf[next]].chosen {
-			s.picks = append(s.picks, p)
+			s.places = append(s.places, p)
 		}
 		next++
 		return true
@@ -193,24 +193,24 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 }
 
 // chooseLeaders marks the best configurations of each league by one of their means.
-func chooseLeaders(tallies []tally, criterion int) {
-	compare := func(a, b *tally) int {
+func chooseLeaders(tallies []configurationTotals, criterion int) {
+	compare := func(a, b *configurationTotals) int {
 		return cmp.Or(cmp.Compare(a.feasibility.Violation(), b.feasibility.Violation()),
 			cmp.Compare(a.sums[criterion]/a.counts[criterion], b.sums[criterion]/b.counts[criterion]))
 	}
-	leaders := map[league][]*tally{}
+	leaders := map[rankingTier][]*configurationTotals{}
 	for i := range tallies {
 		t := &tallies[i]
-		list := leaders[t.league]
+		list := leaders[t.tier]
 		if t.counts[criterion] == 0 {
 			continue
 		}
-		if len(list) == shortlisted && compare(t, list[shortlisted-1]) >= 0 {
+		if len(list) == shortlistSize && compare(t, list[shortlistSize-1]) >= 0 {
 			continue
 		}
 		at := sort.Search(len(list), func(i int) bool { return compare(t, list[i]) < 0 })
 		list = slices.Insert(list, at, t)
-		leaders[t.league] = list[:min(len(list), shortlisted)]
+		leaders[t.tier] = list[:min(len(list), shortlistSize)]
 	}
 	for _, list := range leaders {
 		for _, t := range list {

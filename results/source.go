@@ -40,11 +40,11 @@ func TrialsOf(list []*sweeps.Trial) Trials {
 
 // Batches calls fn with the trials by column, and with their records, some thousands at a time, until fn fails.
 func (t Trials) Batches(fn func(b *columns.Batch, records []*sweeps.Trial) error) error {
-	const most = 8192
-	var made columns.Builder
+	const batchSize = 8192
+	var builder columns.Builder
 	var records []*sweeps.Trial
 	flush := func() error {
-		b, err := columns.OpenBytes(made.Batch())
+		b, err := columns.OpenBytes(builder.Batch())
 		if err == nil {
 			err = fn(b, records)
 		}
@@ -53,9 +53,9 @@ func (t Trials) Batches(fn func(b *columns.Batch, records []*sweeps.Trial) error
 	}
 	var failed error
 	err := t(func(x *sweeps.Trial) bool {
-		made.Add(x)
+		builder.Add(x)
 		records = append(records, x)
-		if len(records) == most {
+		if len(records) == batchSize {
 			failed = flush()
 		}
 		return failed == nil

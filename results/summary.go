@@ -62,13 +62,13 @@ func Summarise(rows []Row, objective sweeps.Objective, configurations spec.Confi
 		}
 		if r.State == sweeps.TrialFinished && len(r.Breaks) > 0 {
 			s.Over++
-			s.count(r.Breaks)
+			s.countViolations(r.Breaks)
 		} else if r.State == sweeps.TrialFinished && r.Violation > 0 {
 			s.Unchecked++
 		}
 		if r.Diverged(objective.Name) {
 			s.Diverged++
-			if v, ok := r.Best[objective.Name]; ok && finite(v) && (s.Lost == nil || objective.Goal.Better(v, s.Lost.Best[objective.Name])) {
+			if v, ok := r.Best[objective.Name]; ok && isFinite(v) && (s.Lost == nil || objective.Goal.Better(v, s.Lost.Best[objective.Name])) {
 				s.Lost = r
 			}
 		}
@@ -91,13 +91,13 @@ func Summarise(rows []Row, objective sweeps.Objective, configurations spec.Confi
 			s.Tied = r
 		}
 	}
-	s.Alike = s.Best != nil && alike(rows, objective, configurations)
-	s.Worsened = s.Best != nil && worsened(rows, objective)
+	s.Alike = s.Best != nil && haveIdenticalResults(rows, objective, configurations)
+	s.Worsened = s.Best != nil && allBestAtStepZero(rows, objective)
 	return s
 }
 
-// worsened reports whether there are several finished trials, all with their best value at step 0 and a worse last value.
-func worsened(rows []Row, objective sweeps.Objective) bool {
+// allBestAtStepZero reports whether there are several finished trials, all with their best value at step 0 and a worse last value.
+func allBestAtStepZero(rows []Row, objective sweeps.Objective) bool {
 	n := 0
 	for i := range rows {
 		r := &rows[i]
@@ -113,8 +113,8 @@ func worsened(rows []Row, objective sweeps.Objective) bool {
 	return n > 1
 }
 
-// count counts a trial that breaks limits.
-func (s *Summary) count(breaks []string) {
+// countViolations counts a trial that breaks limits.
+func (s *Summary) countViolations(breaks []string) {
 	for _, name := range breaks {
 		at := slices.IndexFunc(s.Broken, func(b Broken) bool { return b.Limit == name })
 		if at < 0 {
@@ -135,18 +135,18 @@ func (s Summary) Limited() string {
 	for _, b := range s.Broken {
 		each = append(each, fmt.Sprintf("%s (%d)", b.Limit, b.Trials))
 	}
-	verb := "violate"
+	violate := "violate"
 	if s.Over == 1 {
-		verb = "violates"
+		violate = "violates"
 	}
-	return fmt.Sprintf("%d of %d finished trials %s a metric constraint: %s", s.Over, s.Counts.Finished, verb, strings.Join(each, ", "))
+	return fmt.Sprintf("%d of %d finished trials %s a metric constraint: %s", s.Over, s.Counts.Finished, violate, strings.Join(each, ", "))
 }
 
-// alike reports whether there are several finished trials, of several settings, that all reported the same. The program
+// haveIdenticalResults reports whether there are several finished trials, of several settings, that all reported the same. The program
 // may not read its parameters then.
-func alike(rows []Row, objective sweeps.Objective, configurations spec.Configurations) bool {
+func haveIdenticalResults(rows []Row, objective sweeps.Objective, configurations spec.Configurations) bool {
 	var first *Row
-	settings := false
+	configurationsDiffer := false
 	for i := range rows {
 		r := &rows[i]
 		if r.State != sweeps.TrialFinished {
@@ -160,9 +160,9 @@ func alike(rows []Row, objective sweeps.Objective, configurations spec.Configura
 			r.Metrics[objective.Name] != first.Metrics[objective.Name] {
 			return false
 		}
-		settings = settings || configurations.Key(r.Params) != configurations.Key(first.Params)
+		configurationsDiffer = configurationsDiffer || configurations.Key(r.Params) != configurations.Key(first.Params)
 	}
-	return settings
+	return configurationsDiffer
 }
 
 // Diverged reports whether the last value of a metric is NaN or infinite.
@@ -187,14 +187,14 @@ func (r *Row) Contends(metric string) (v float64, ok bool) {
 // Qualifies reports whether the row has a finite value of the metric, has not diverged, and satisfies the constraints.
 func (r *Row) Qualifies(metric string) bool {
 	v, has := r.Best[metric]
-	return has && finite(v) && !r.Diverged(metric) && r.Violation == 0
+	return has && isFinite(v) && !r.Diverged(metric) && r.Violation == 0
 }
 
 // Sentence counts the trials in each state: "6 trials: 5 finished (2 stopped early), 1 failed".
 func (s Summary) Sentence() string {
 	finished := "finished"
 	if s.Stopped > 0 {
-		finished += " (" + intValue(s.Stopped).plain() + " stopped early)"
+		finished += " (" + intValue(s.Stopped).plainText() + " stopped early)"
 	}
 	var parts []string
 	for _, c := range []struct {
@@ -210,7 +210,7 @@ func (s Summary) Sentence() string {
 		{s.Counts.Unstarted, "not started yet"},
 	} {
 		if c.n > 0 {
-			parts = append(parts, intValue(c.n).plain()+" "+c.name)
+			parts = append(parts, intValue(c.n).plainText()+" "+c.name)
 		}
 	}
 	text := plural.Count(s.Total, "trial")

@@ -13,11 +13,11 @@ import (
 	"swath/sweeps/spec"
 )
 
-// nothing is what a table shows for a missing value.
-const nothing = "-"
+// missingCell is what a table shows for a missing value.
+const missingCell = "-"
 
-// mostText limits the width of texts in a column, unless the user named the column.
-const mostText = 40
+// maxTextWidth limits the width of texts in a column, unless the user named the column.
+const maxTextWidth = 40
 
 // Heading describes a column for [WriteTable].
 type Heading struct {
@@ -32,14 +32,14 @@ type Heading struct {
 
 // WriteTable prints rows that are not trials. Each row has one value for each heading, of a type that a parameter can have; nil is a missing value.
 func WriteTable(w io.Writer, format Format, headings []Heading, rows [][]any, layout Layout) error {
-	s := shape[[]any]{cells: func(row *[]any, cells []value) []value {
+	s := rowSchema[[]any]{cells: func(row *[]any, cells []value) []value {
 		for _, v := range *row {
 			cells = append(cells, valueOf(v))
 		}
 		return cells
 	}}
 	for _, h := range headings {
-		column := heading{name: h.Name, rank: h.Rank, whole: h.Long}
+		column := heading{name: h.Name, rank: h.Rank, keepsLongText: h.Long}
 		switch {
 		case h.Metric:
 			column.style = styleMetric
@@ -52,19 +52,19 @@ func WriteTable(w io.Writer, format Format, headings []Heading, rows [][]any, la
 	if err != nil {
 		return err
 	}
-	return out.all(rows)
+	return out.writeAllAndClose(rows)
 }
 
-// grid collects the cells of a table, to align them when all are known.
-type grid struct {
+// tableBuffer collects the cells of a table, to align them when all are known.
+type tableBuffer struct {
 	headings []heading
 	rows     [][]value
 	labels   spec.Labels
 	brief    bool // see Layout
 }
 
-// label gives the columns their labels, and their numbers the units of these.
-func (g *grid) label() {
+// applyLabels gives the columns their labels, and their numbers the units of these.
+func (g *tableBuffer) applyLabels() {
 	for i := range g.headings {
 		h := &g.headings[i]
 		from := strings.LastIndex(h.name, "(") + 1 // as in mean(best.acc)
@@ -75,28 +75,28 @@ func (g *grid) label() {
 			continue
 		}
 		for _, row := range g.rows {
-			if row[i].kind.number() {
+			if row[i].kind.isNumber() {
 				row[i] = floatValue(row[i].float() * factor)
 			}
 		}
 	}
 }
 
-func (g *grid) add(cells []value) { g.rows = append(g.rows, cells) }
+func (g *tableBuffer) addRow(cells []value) { g.rows = append(g.rows, cells) }
 
-// columns renders the cells.
-func (g *grid) columns() []tabular.Column {
+// formatColumns renders the cells.
+func (g *tableBuffer) formatColumns() []tabular.Column {
 	columns := make([]tabular.Column, 0, len(g.headings))
 	values := make([]value, len(g.rows))
 	for i, h := range g.headings {
 		for j, row := range g.rows {
 			values[j] = row[i]
 		}
-		isEmpty := !slices.ContainsFunc(values, func(v value) bool { return v.kind != missing && v.plain() != "" })
-		if h.spare && isEmpty {
+		isEmpty := !slices.ContainsFunc(values, func(v value) bool { return v.kind != missing && v.plainText() != "" })
+		if h.omitIfEmpty && isEmpty {
 			continue
 		}
-		c := tabular.Column{Head: tabular.Clean(h.name), Cells: render(values, h), Right: numeric(values), Rank: h.rank}
+		c := tabular.Column{Head: tabular.Clean(h.name), Cells: formatCells(values, h), Right: isNumericColumn(values), Rank: h.rank}
 		// A parameter on which the best trials agree is a finding, so it keeps its rank.
 		isConstant := h.rank > rankParam && h.style != styleParam && len(slices.Compact(slices.Clone(c.Cells))) == 1
 		if h.rank != rankObjective && (isEmpty || isConstant) {
@@ -106,10 +106,10 @@ func (g *grid) columns() []tabular.Column {
 			roundParams(c.Cells, values)
 		}
 		c.Whole = c.Right || h.style == styleID
-		if h.state && slices.ContainsFunc(values, func(v value) bool { return v.str != string(sweeps.TrialFinished) }) {
+		if h.isState && slices.ContainsFunc(values, func(v value) bool { return v.str != string(sweeps.TrialFinished) }) {
 			c.Rank, c.Whole = 0, true // without it, the value of a failed or pruned trial looks like a result
 		}
-		if h.name == violations && h.rank == rankState && !isEmpty {
+		if h.name == violationsColumn && h.rank == rankState && !isEmpty {
 			c.Rank = 0 // without it, an infeasible trial looks like a misplaced winner
 		}
 		columns = append(columns, c)
@@ -117,11 +117,11 @@ func (g *grid) columns() []tabular.Column {
 	return columns
 }
 
-// numeric reports whether a column has numbers only.
-func numeric(values []value) bool {
+// isNumericColumn reports whether a column has numbers only.
+func isNumericColumn(values []value) bool {
 	some := false
 	for _, v := range values {
-		if v.kind != missing && !v.kind.number() {
+		if v.kind != missing && !v.kind.isNumber() {
 			return false
 		}
 		some = some || v.kind != missing
@@ -129,44 +129,44 @@ func numeric(values []value) bool {
 	return some
 }
 
-// render formats the values of a column for display.
-func render(values []value, h heading) []string {
+// formatCells formats the values of a column for display.
+func formatCells(values []value, h heading) []string {
 	places := -1
 	if h.style == styleMetric {
-		places = decimals(values)
+		places = columnDecimals(values)
 	}
 	var params []string
 	if h.style == styleParam {
-		params = paramNumbers(values)
+		params = formatParamNumbers(values)
 	}
 	cells, texts := make([]string, len(values)), false
 	for i, v := range values {
 		switch {
 		case v.kind == missing:
-			cells[i] = nothing
-		case v.kind.number() && h.style == styleDuration:
-			cells[i] = humanSeconds(v.float())
-		case v.kind == float && params != nil && finite(v.float()):
+			cells[i] = missingCell
+		case v.kind.isNumber() && h.style == styleDuration:
+			cells[i] = formatSeconds(v.float())
+		case v.kind == float && params != nil && isFinite(v.float()):
 			cells[i] = params[i]
 		case v.kind == float:
-			cells[i] = fixedFloat(v.float(), places)
-		case h.whole || h.style == styleID:
-			cells[i] = tabular.Clean(v.plain())
+			cells[i] = formatFixed(v.float(), places)
+		case h.keepsLongText || h.style == styleID:
+			cells[i] = tabular.Clean(v.plainText())
 		default:
-			cells[i], texts = tabular.Clean(v.plain()), true
+			cells[i], texts = tabular.Clean(v.plainText()), true
 		}
 	}
 	if texts {
-		return tabular.ShortenAll(cells, mostText)
+		return tabular.ShortenAll(cells, maxTextWidth)
 	}
 	return cells
 }
 
-// paramNumbers formats the finite numbers in a column of a parameter.
-func paramNumbers(values []value) []string {
+// formatParamNumbers formats the finite numbers in a column of a parameter.
+func formatParamNumbers(values []value) []string {
 	numbers := make([]any, len(values))
 	for i, v := range values {
-		if v.kind.number() && finite(v.float()) {
+		if v.kind.isNumber() && isFinite(v.float()) {
 			numbers[i] = v.float()
 		}
 	}
@@ -180,7 +180,7 @@ func roundParams(cells []string, values []value) {
 	smallest := math.Inf(1)
 	isRounded := false
 	for i, v := range values {
-		if v.kind.number() && finite(v.float()) && v.float() != 0 {
+		if v.kind.isNumber() && isFinite(v.float()) && v.float() != 0 {
 			shown, _ := strconv.ParseFloat(cells[i], 64) // it was a number
 			largest, smallest, isRounded = max(largest, math.Abs(shown)), min(smallest, math.Abs(shown)), isRounded || shown != v.float()
 		}
@@ -188,29 +188,29 @@ func roundParams(cells []string, values []value) {
 	if !isRounded {
 		return
 	}
-	const mostPlaces = 7
+	const maxPlaces = 7
 	places := int(max(0, 2-math.Floor(math.Log10(largest)), 1-math.Floor(math.Log10(smallest))))
-	for places <= mostPlaces && !distinct(values, places) {
+	for places <= maxPlaces && !areDistinctAtDecimals(values, places) {
 		places++
 	}
 	for i, v := range values {
-		if v.kind.number() && places <= mostPlaces {
-			cells[i] = fixedFloat(v.float(), places)
+		if v.kind.isNumber() && places <= maxPlaces {
+			cells[i] = formatFixed(v.float(), places)
 		}
 	}
 }
 
-// table prints the grid aligned, at most limit cells wide unless limit is 0.
-func (g *grid) table(w *bufio.Writer, limit int, empty string) error {
+// writeText prints the grid aligned, at most limit cells wide unless limit is 0.
+func (g *tableBuffer) writeText(w *bufio.Writer, limit int, empty string) error {
 	if len(g.rows) == 0 {
 		if _, err := w.WriteString(empty + "\n"); err != nil {
 			return err
 		}
 		return w.Flush()
 	}
-	columns := g.columns()
+	columns := g.formatColumns()
 	if slices.ContainsFunc(g.headings, func(h heading) bool { return strings.Contains(h.name, LeadingPrefix) }) { // else the user chose the columns
-		columns = g.measured(markup{text: tabular.Clean, number: "%s", around: " ± ", bold: "%s", units: units})
+		columns = g.columnsWithUncertainties(markup{escape: tabular.Clean, number: "%s", plusMinus: " ± ", bold: "%s", headingSuffixes: uncertaintySuffixes})
 	}
 	if err := tabular.Write(w, columns, limit); err != nil {
 		return err

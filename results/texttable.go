@@ -43,13 +43,13 @@ func WriteTextTable(w io.Writer, format Format, columns []TextColumn, note strin
 	}
 	marked := make([]tabular.Column, len(columns))
 	for i, c := range columns {
-		marked[i] = tabular.Column{Head: m.text(c.Head), Right: c.Right}
+		marked[i] = tabular.Column{Head: m.escape(c.Head), Right: c.Right}
 		for row, cell := range c.Cells {
-			if !c.Right || cell == "" || cell == nothing {
-				marked[i].Cells = append(marked[i].Cells, m.text(strings.ReplaceAll(cell, " ± ", " +/- ")))
+			if !c.Right || cell == "" || cell == missingCell {
+				marked[i].Cells = append(marked[i].Cells, m.escape(strings.ReplaceAll(cell, " ± ", " +/- ")))
 				continue
 			}
-			cell = strings.ReplaceAll(cell, " ± ", m.around)
+			cell = strings.ReplaceAll(cell, " ± ", m.plusMinus)
 			if c.Bold != nil && c.Bold[row] {
 				cell = fmt.Sprintf(m.bold, cell)
 			}
@@ -67,7 +67,7 @@ func WriteTextTable(w io.Writer, format Format, columns []TextColumn, note strin
 	b := bufio.NewWriter(w)
 	if format == LaTeX {
 		writeLatex(b, marked)
-		fmt.Fprintf(b, "%% %s\n", latexMarks.Replace(plainLatex(note)))
+		fmt.Fprintf(b, "%% %s\n", latexMarks.Replace(escapeLatex(note)))
 	} else {
 		writeMarkdown(b, marked)
 		fmt.Fprintf(b, "\n%s\n", PlainMarkdown(note))

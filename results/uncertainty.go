@@ -16,80 +16,80 @@ const LeadingPrefix = "leading("
 
 // markup is how a format writes measurements.
 type markup struct {
-	text                 func(string) string // escapes a text
-	number, around, bold string
-	units                map[string]string // what stands behind the name of a metric, by the function of the uncertainty
+	escape                  func(string) string // escapes a text
+	number, plusMinus, bold string
+	headingSuffixes         map[string]string // what stands behind the name of a metric, by the function of the uncertainty
 }
 
-var units = map[string]string{"sd(": " ± sd", "ci(": " ± 95%"}
+var uncertaintySuffixes = map[string]string{"sd(": " ± sd", "ci(": " ± 95%"}
 
-// measured returns the columns. A mean and the deviation or interval in the next column become one column, as papers have them: 0.941 ± 0.002.
+// columnsWithUncertainties returns the columns. A mean and the deviation or interval in the next column become one column, as papers have them: 0.941 ± 0.002.
 // So do those of each value of a pivot, whose name comes before them. The best mean is bold, and so are its equals.
-func (g *grid) measured(m markup) (out []tabular.Column) {
-	columns := g.columns()
+func (g *tableBuffer) columnsWithUncertainties(m markup) (out []tabular.Column) {
+	columns := g.formatColumns()
 	for i := range columns {
 		c := &columns[i]
-		c.Head = m.text(c.Head)
+		c.Head = m.escape(c.Head)
 		for j := range c.Cells {
-			c.Cells[j] = m.text(c.Cells[j])
+			c.Cells[j] = m.escape(c.Cells[j])
 		}
 	}
 	if len(columns) < len(g.headings) { // trials, of which none has a value in some column
 		return columns
 	}
-	measured := map[string]bool{}
+	meanMetrics := map[string]bool{}
 	for _, h := range g.headings {
 		if _, of, is := strings.Cut(h.name, "mean("); is {
-			measured[of] = true
+			meanMetrics[of] = true
 		}
 	}
 	for i := 0; i < len(columns); i++ {
-		named := func(at int, function string) (pivot, of string, is bool) {
+		splitHeading := func(at int, function string) (pivot, of string, is bool) {
 			if at >= len(g.headings) {
 				return "", "", false
 			}
 			return strings.Cut(g.headings[at].name, function)
 		}
 		mark, mean := -1, i
-		if _, _, is := named(i, LeadingPrefix); is {
+		if _, _, is := splitHeading(i, LeadingPrefix); is {
 			mark, mean = i, i+1
 		}
-		pivot, of, is := named(mean, "mean(")
-		around, unit := -1, ""
+		pivot, of, is := splitHeading(mean, "mean(")
+		uncertainty, unit := -1, ""
 		for _, function := range []string{"sd(", "ci("} {
-			if p, o, follows := named(mean+1, function); is && follows && p == pivot && o == of {
-				around, unit = mean+1, m.units[function]
+			if p, o, follows := splitHeading(mean+1, function); is && follows && p == pivot && o == of {
+				uncertainty, unit = mean+1, m.headingSuffixes[function]
 			}
 		}
-		if mark < 0 && around < 0 {
+		if mark < 0 && uncertainty < 0 {
 			out = append(out, columns[i])
 			continue
 		}
 		head := strings.TrimSpace(pivot)
-		if pivot == "" || len(measured) > 1 { // else all columns are of the same metric
+		if pivot == "" || len(meanMetrics) > 1 { // else all columns are of the same metric
 			head = pivot + strings.TrimSuffix(of, ")") + unit
 		}
-		texts, halves := uncertain(g.numbers(mean), g.numbers(around), meanDigits)
+		texts, halves := formatMeansAndUncertainties(g.columnNumbers(mean), g.columnNumbers(uncertainty), meanDigits)
 		for j, text := range texts {
 			if halves[j] != "" {
-				text += m.around + halves[j]
+				text += m.plusMinus + halves[j]
 			}
 			if mark >= 0 && g.rows[j][mark].float() == 1 {
 				text = fmt.Sprintf(m.bold, text)
 			}
 			texts[j] = fmt.Sprintf(m.number, text)
-			if !g.rows[j][mean].kind.number() {
-				texts[j] = m.text(nothing)
+			if !g.rows[j][mean].kind.isNumber() {
+				texts[j] = m.escape(missingCell)
 			}
 		}
-		out = append(out, tabular.Column{Head: m.text(head), Cells: texts, Right: true, Whole: true, Rank: g.headings[mean].rank})
-		i = max(mean, around)
+		out = append(out, tabular.Column{Head: m.escape(head), Cells: texts, Right: true, Whole: true, Rank: g.headings[mean].rank})
+		i = max(mean, uncertainty)
 	}
 	return out
 }
 
-// numbers returns a column; NaN for what is no number.
-func (g *grid) numbers(at int) []float64 {
+// columnNumbers returns a column; NaN for what is no number.
+func (g *tableBuffer) columnNumbers(at int) []float64 {
 	numbers := slices.Repeat([]float64{math.NaN()}, len(g.rows))
 	for i, row := range g.rows {
 		if at >= 0 {
@@ -102,18 +102,18 @@ func (g *grid) numbers(at int) []float64 {
 // FormatMeans formats a column of means with the same number of decimals, each with its uncertainty: 0.941 ± 0.002.
 // An uncertainty that is 0 or NaN is omitted.
 func FormatMeans(means, uncertainties []float64) []string {
-	return withHalves(uncertain(means, uncertainties, meanDigits))
+	return appendUncertainties(formatMeansAndUncertainties(means, uncertainties, meanDigits))
 }
 
 // FormatDifferences is like [FormatMeans], but only the uncertainties decide the digits, because a difference may be 0.
 func FormatDifferences(differences, uncertainties []float64) []string {
-	return withHalves(uncertain(differences, uncertainties, 0))
+	return appendUncertainties(formatMeansAndUncertainties(differences, uncertainties, 0))
 }
 
 // meanDigits are the significant digits that a mean keeps beside a wide interval. They are enough to compare it with another result.
 const meanDigits = 3
 
-func withHalves(texts, halves []string) []string {
+func appendUncertainties(texts, halves []string) []string {
 	for i, half := range halves {
 		if half != "" {
 			texts[i] += " ± " + half
@@ -122,18 +122,18 @@ func withHalves(texts, halves []string) []string {
 	return texts
 }
 
-// uncertain formats the means of a column alike, and the uncertainty of each; empty if it is 0 or unknown.
-func uncertain(means, around []float64, digits int) (texts, halves []string) {
-	places := decimalsOfMeans(means, around, digits)
+// formatMeansAndUncertainties formats the means of a column alike, and the uncertainty of each; empty if it is 0 or unknown.
+func formatMeansAndUncertainties(means, uncertainties []float64, digits int) (texts, halves []string) {
+	places := decimalsOfMeans(means, uncertainties, digits)
 	for i, v := range means {
 		half := ""
-		if around[i] > 0 {
-			half = fixedFloat(around[i], places)
+		if uncertainties[i] > 0 {
+			half = formatFixed(uncertainties[i], places)
 			if strings.Trim(half, "0.") == "" {
 				half = "< " + strconv.FormatFloat(math.Pow10(-places), 'f', places, 64)
 			}
 		}
-		texts, halves = append(texts, fixedFloat(v, places)), append(halves, half)
+		texts, halves = append(texts, formatFixed(v, places)), append(halves, half)
 	}
 	return texts, halves
 }
@@ -146,14 +146,14 @@ func decimalsOfMeans(means, uncertainties []float64, digits int) int {
 	largest := 0.0
 	for i, v := range means {
 		values[i] = floatValue(v)
-		if finite(v) {
+		if isFinite(v) {
 			largest = max(largest, math.Abs(v))
 		}
-		if uncertainties[i] > 0 && finite(uncertainties[i]) {
+		if uncertainties[i] > 0 && isFinite(uncertainties[i]) {
 			known = append(known, uncertainties[i])
 		}
 	}
-	places := decimals(values)
+	places := columnDecimals(values)
 	slices.Sort(known)
 	if len(known) > 0 { // the widest interval has two digits, and the median one keeps a digit of the means
 		widest, _ := Decimals(known[len(known)-1])
@@ -167,19 +167,19 @@ func decimalsOfMeans(means, uncertainties []float64, digits int) int {
 			places++
 		}
 	}
-	for maxPlaces := decimals(values); places < maxPlaces && hidesDetail(means, uncertainties, places); {
+	for maxPlaces := columnDecimals(values); places < maxPlaces && roundingHidesDifference(means, uncertainties, places); {
 		places++
 	}
 	return places
 }
 
-// hidesDetail reports whether rounding makes two different means look equal, although one of them is known more precisely. One wide
+// roundingHidesDifference reports whether rounding makes two different means look equal, although one of them is known more precisely. One wide
 // interval must not do that to the other rows.
-func hidesDetail(means, around []float64, places int) bool {
-	uncertainAt := func(i int) bool { return around[i] >= math.Pow10(-places) } // false for NaN
-	first := map[string]int{}                                                   // the first row with each text
+func roundingHidesDifference(means, uncertainties []float64, places int) bool {
+	uncertainAt := func(i int) bool { return uncertainties[i] >= math.Pow10(-places) } // false for NaN
+	first := map[string]int{}                                                          // the first row with each text
 	for i, v := range means {
-		text := fixedFloat(v, places)
+		text := formatFixed(v, places)
 		if j, seen := first[text]; !seen {
 			first[text] = i
 		} else if math.Abs(v-means[j]) > 0 && (!uncertainAt(i) || !uncertainAt(j)) {

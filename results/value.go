@@ -43,13 +43,13 @@ func (k kind) String() string {
 	}
 }
 
-func (k kind) number() bool { return k == integer || k == float }
+func (k kind) isNumber() bool { return k == integer || k == float }
 
-// comparable reports whether values of the two kinds may be comparable. Unknown and missing kinds may be
+// isComparableTo reports whether values of the two kinds may be comparable. Unknown and missing kinds may be
 // comparable with all others.
-func (k kind) comparable(l kind) bool {
+func (k kind) isComparableTo(l kind) bool {
 	matchesAnyKind := k == unknown || l == unknown || k == missing || l == missing
-	return k == l || matchesAnyKind || (k.number() && l.number())
+	return k == l || matchesAnyKind || (k.isNumber() && l.isNumber())
 }
 
 // value is a parameter, a metric or an intermediate result of a filter. It is a struct
@@ -116,7 +116,7 @@ func valueOf(v any) value {
 	return textValue(fmt.Sprint(v))
 }
 
-func (v value) truth() bool { return v.kind == boolean && v.bits != 0 }
+func (v value) isTrue() bool { return v.kind == boolean && v.bits != 0 }
 
 // float returns a number as a float.
 func (v value) float() float64 {
@@ -131,14 +131,14 @@ func (v value) items() []any {
 	return items
 }
 
-func (v value) nan() bool { return v.kind == float && math.IsNaN(v.float()) }
+func (v value) isNaN() bool { return v.kind == float && math.IsNaN(v.float()) }
 
 // compare orders two values of the same kind, or two numbers; ok is false if they have no order: different
 // kinds, lists, NaN, missing values.
 func compare(a, b value) (order int, ok bool) {
 	switch {
-	case a.kind.number() && b.kind.number():
-		if a.nan() || b.nan() {
+	case a.kind.isNumber() && b.kind.isNumber():
+		if a.isNaN() || b.isNaN() {
 			return 0, false
 		}
 		return compareNumbers(a, b), true
@@ -186,26 +186,26 @@ func equal(a, b value) bool {
 		return slices.EqualFunc(a.items(), b.items(), func(x, y any) bool { return equal(valueOf(x), valueOf(y)) })
 	}
 	order, ok := compare(a, b)
-	return (ok && order == 0) || near(a, b)
+	return (ok && order == 0) || nearlyEqual(a, b)
 }
 
-// near reports whether two numbers differ only by errors of rounding. Integers have none.
-func near(a, b value) bool {
-	return a.kind.number() && b.kind.number() && sweeps.Near(a.float(), b.float())
+// nearlyEqual reports whether two numbers differ only by errors of rounding. Integers have none.
+func nearlyEqual(a, b value) bool {
+	return a.kind.isNumber() && b.kind.isNumber() && sweeps.Near(a.float(), b.float())
 }
 
-// plain formats the value with full precision and no decoration, as CSV needs it. A missing value is an empty string.
-func (v value) plain() string {
+// plainText formats the value with full precision and no decoration, as CSV needs it. A missing value is an empty string.
+func (v value) plainText() string {
 	switch v.kind {
 	case boolean:
-		return strconv.FormatBool(v.truth())
+		return strconv.FormatBool(v.isTrue())
 	case integer:
 		return strconv.FormatInt(v.bits, 10)
 	case float:
-		if f := v.float(); finite(f) {
-			return fullFloat(f)
+		if f := v.float(); isFinite(f) {
+			return formatExactFloat(f)
 		}
-		return notFinite(v.float())
+		return nonFiniteText(v.float())
 	case text:
 		return v.str
 	case list:
@@ -219,7 +219,7 @@ func (v value) plain() string {
 func (v value) appendJSON(b []byte) []byte {
 	switch v.kind {
 	case boolean, integer:
-		return append(b, v.plain()...)
+		return append(b, v.plainText()...)
 	case float:
 		return appendFloat(b, v.float())
 	case text:
@@ -234,8 +234,8 @@ func (v value) appendJSON(b []byte) []byte {
 // AsNumber returns a parameter value as a float. ok is false if the value is not a number.
 func AsNumber(v any) (f float64, ok bool) {
 	x := valueOf(v)
-	return x.floatOrNaN(), x.kind.number()
+	return x.floatOrNaN(), x.kind.isNumber()
 }
 
 // PlainText formats a parameter value as CSV prints it: with full precision and without quotes. Null is the empty string.
-func PlainText(v any) string { return valueOf(v).plain() }
+func PlainText(v any) string { return valueOf(v).plainText() }

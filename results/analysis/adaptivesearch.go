@@ -13,22 +13,22 @@ import (
 // An adaptive search narrows all parameters together, so its good late trials share arbitrary values of parameters that have no effect.
 // The summary therefore calls no value better after such a search. This file recognizes one among imported runs.
 
-// narrowed returns the value or range that most of the last third of the configurations have, and the trial from which the search
+// convergedRange returns the value or range that most of the last third of the configurations have, and the trial from which the search
 // concentrated on it. label is empty if the search did not settle. evidence is the log-likelihood ratio against a constant share.
-func (c *Conclusion) narrowed(name string, tried []*Configuration) (label string, from int64, evidence float64) {
-	const fewest, most, narrow = 10, 0.8, 0.25
-	if len(tried) < 2*fewest {
+func (c *Conclusion) convergedRange(name string, tried []*Configuration) (label string, from int64, evidence float64) {
+	const minRecent, minShare, maxWidth = 10, 0.8, 0.25
+	if len(tried) < 2*minRecent {
 		return "", 0, 0
 	}
 	values := make([]any, len(tried))
 	for i, s := range tried {
 		values[i], _ = s.Params.Get(name)
 	}
-	recent := slices.SortedFunc(slices.Values(values[len(values)-max(fewest, len(values)/3):]), results.CompareValues)
+	recent := slices.SortedFunc(slices.Values(values[len(values)-max(minRecent, len(values)/3):]), results.CompareValues)
 	// Find the narrowest window of sorted values that has most of them.
-	position := c.scale(name, values)
-	size := int(math.Ceil(most * float64(len(recent))))
-	width := narrow
+	position := c.positionInRange(name, values)
+	size := int(math.Ceil(minShare * float64(len(recent))))
+	width := maxWidth
 	var low, high any
 	for i, first := range recent[:len(recent)-size+1] {
 		last := recent[i+size-1]
@@ -59,7 +59,7 @@ func (c *Conclusion) narrowed(name string, tried []*Configuration) (label string
 	n := len(values)
 	all := count(values, inside)
 	before := 0
-	for i := 1; i <= n-fewest; i++ {
+	for i := 1; i <= n-minRecent; i++ {
 		if inside(values[i-1]) {
 			before++
 		}
@@ -78,14 +78,14 @@ func (c *Conclusion) narrowed(name string, tried []*Configuration) (label string
 func (c *Conclusion) looksAdaptive(factors []*Factor, tried []*Configuration) bool {
 	const decisive = 8
 	return c.file.Trainer == spec.Imported && slices.ContainsFunc(factors, func(f *Factor) bool {
-		_, _, evidence := c.narrowed(f.Name, tried)
+		_, _, evidence := c.convergedRange(f.Name, tried)
 		return !f.Paired() && evidence > decisive
 	})
 }
 
-// scale returns a function that maps the smallest of the values to 0 and the largest to 1, on the scale on which the parameter is sampled.
+// positionInRange returns a function that maps the smallest of the values to 0 and the largest to 1, on the scale on which the parameter is sampled.
 // The function returns NaN for a value that is not a number.
-func (c *Conclusion) scale(name string, values []any) func(any) float64 {
+func (c *Conclusion) positionInRange(name string, values []any) func(any) float64 {
 	low, high := math.Inf(1), math.Inf(-1)
 	for _, v := range values {
 		if x, ok := results.AsNumber(v); ok {
@@ -110,7 +110,7 @@ func (c *Conclusion) scale(name string, values []any) func(any) float64 {
 // isLogScaled reports whether a parameter with a positive range was probably sampled on a logarithmic scale.
 func (c *Conclusion) isLogScaled(name string, low, high float64) bool {
 	spansTwoDecades := high >= 100*low
-	if c.definedByTrials(name) {
+	if c.isDefinedByTrials(name) {
 		return spansTwoDecades
 	}
 	return slices.ContainsFunc(c.file.Space.Parameters(), func(p spec.ParameterInfo) bool {
@@ -120,7 +120,7 @@ func (c *Conclusion) isLogScaled(name string, low, high float64) bool {
 	})
 }
 
-// definedByTrials reports whether a parameter's range is missing from the sweep file, because the sweep is define-by-run.
-func (c *Conclusion) definedByTrials(name string) bool {
+// isDefinedByTrials reports whether a parameter's range is missing from the sweep file, because the sweep is define-by-run.
+func (c *Conclusion) isDefinedByTrials(name string) bool {
 	return c.file.DefineByRun && !slices.ContainsFunc(c.file.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.Name == name })
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // InDoubt lists the printed numbers that could be the objective, and explains how to choose one. It is empty unless they withhold the winner.
-func InDoubt(sweep, objective string, derived bool, mayBe sweeps.Readings) string {
-	if !mayBe.WithholdWinner() {
+func InDoubt(sweep, objective string, derived bool, candidates sweeps.Readings) string {
+	if !candidates.WithholdWinner() {
 		return ""
 	}
 	if derived { // the candidates are those of an input, and its warning lists them
@@ -20,7 +20,7 @@ func InDoubt(sweep, objective string, derived bool, mayBe sweeps.Readings) strin
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nbest trial: in doubt, because %s is ambiguous. Candidates:\n", tabular.Clean(objective))
 	var entries strings.Builder // the recorded candidate has one too, because choosing it ends the doubt
-	for i, r := range mayBe {
+	for i, r := range candidates {
 		best, read := "no best trial", "the recorded values"
 		if r.Trial >= 0 {
 			best = fmt.Sprintf("best trial %d", r.Trial)

@@ -31,14 +31,14 @@ type component struct {
 	optima       []int     // of a single parameter: in each draw, the trial in which its effect is lowest
 }
 
-// sizes are the standard deviations that a component may have if it is present. Each is equally likely.
-var sizes = [...]float64{0.04, 0.1, 0.25, 0.5, 1}
+// effectSizes are the standard deviations that a component may have if it is present. Each is equally likely.
+var effectSizes = [...]float64{0.04, 0.1, 0.25, 0.5, 1}
 
 // maxPairs limits the interactions in the model. It allows all pairs of eight parameters.
 const maxPairs = 28
 
 // componentsOf returns the components of parameters with these shapes. Of too many pairs, it takes those that fit y best.
-func componentsOf(shapes [][]shape, y []float64) (list []*component) {
+func componentsOf(shapes [][]basisFunction, y []float64) (list []*component) {
 	type pair struct {
 		a, b int
 		fit  float64
@@ -47,19 +47,19 @@ func componentsOf(shapes [][]shape, y []float64) (list []*component) {
 	rest := slices.Clone(y)
 	for a := range shapes {
 		list = append(list, newComponent(a, a, shapes[a], 0.5))
-		for _, s := range leading(shapes[a]) {
+		for _, s := range likeliestShapes(shapes[a]) {
 			floats.AddScaled(rest, -floats.Dot(rest, s.values)/float64(len(y)), s.values)
 		}
 	}
 	// The sampler begins with the parameter that fits best, because a correlated one would take many steps to give its effect back.
-	slices.SortStableFunc(list, func(c, d *component) int { return cmp.Compare(d.fit(y), c.fit(y)) })
+	slices.SortStableFunc(list, func(c, d *component) int { return cmp.Compare(d.explainedSquares(y), c.explainedSquares(y)) })
 	product := make([]float64, len(y))
 	for b := range shapes {
 		for a := range b {
 			p := pair{a: a, b: b}
-			for _, s := range leading(shapes[a]) {
+			for _, s := range likeliestShapes(shapes[a]) {
 				floats.MulTo(product, rest, s.values)
-				for _, t := range leading(shapes[b]) {
+				for _, t := range likeliestShapes(shapes[b]) {
 					p.fit = max(p.fit, math.Abs(floats.Dot(product, t.values)))
 				}
 			}
@@ -69,15 +69,15 @@ func componentsOf(shapes [][]shape, y []float64) (list []*component) {
 	slices.SortStableFunc(pairs, func(p, q pair) int { return cmp.Compare(q.fit, p.fit) })
 	for _, p := range pairs[:min(len(pairs), maxPairs)] {
 		// The more parameters there are, the less likely is each pair.
-		list = append(list, newComponent(p.a, p.b, products(shapes[p.a], shapes[p.b]), 0.5/float64(len(shapes))))
+		list = append(list, newComponent(p.a, p.b, interactionBasis(shapes[p.a], shapes[p.b]), 0.5/float64(len(shapes))))
 	}
 	return slices.DeleteFunc(list, func(c *component) bool { return len(c.columns) == 0 })
 }
 
-// leading returns the most likely shapes of a parameter.
-func leading(shapes []shape) []shape { return shapes[:min(len(shapes), 3)] }
+// likeliestShapes returns the most likely shapes of a parameter.
+func likeliestShapes(shapes []basisFunction) []basisFunction { return shapes[:min(len(shapes), 3)] }
 
-func newComponent(a, b int, shapes []shape, prior float64) *component {
+func newComponent(a, b int, shapes []basisFunction, prior float64) *component {
 	c := &component{a: a, b: b, prior: prior}
 	if len(shapes) == 0 {
 		return c
@@ -112,8 +112,8 @@ func newComponent(a, b int, shapes []shape, prior float64) *component {
 	return c
 }
 
-// fit returns the sum of squares of y that the component can explain alone, shrunk as by its prior.
-func (c *component) fit(y []float64) (squares float64) {
+// explainedSquares returns the sum of squares of y that the component can explain alone, shrunk as by its prior.
+func (c *component) explainedSquares(y []float64) (squares float64) {
 	for j, column := range c.columns {
 		dot := floats.Dot(column, y)
 		squares += dot * dot / (c.squares[j] + 1)
@@ -121,16 +121,16 @@ func (c *component) fit(y []float64) (squares float64) {
 	return squares
 }
 
-// draw draws the component given all others, updates the residuals, and returns the component's sum of squares.
-func (c *component) draw(residuals []float64, noise float64, random *rand.Rand) (squares float64) {
+// drawCoefficients draws the component given all others, updates the residuals, and returns the component's sum of squares.
+func (c *component) drawCoefficients(residuals []float64, noise float64, random *rand.Rand) (squares float64) {
 	var buffer [maxCategories + maxDegree]float64
 	fits := buffer[:len(c.columns)] // to the residuals without this component
 	for j, column := range c.columns {
 		fits[j] = floats.Dot(column, residuals) + c.squares[j]*c.coefficients[j]
 	}
 	// The size is drawn first, with the coefficients integrated out. The last entry stands for an absent component.
-	var odds [len(sizes) + 1]float64
-	for i, size := range sizes {
+	var odds [len(effectSizes) + 1]float64
+	for i, size := range effectSizes {
 		ratio := size * size / noise
 		determinant := 1.0
 		gain := 0.0
@@ -141,18 +141,18 @@ func (c *component) draw(residuals []float64, noise float64, random *rand.Rand) 
 		odds[i] = (gain*ratio/noise - math.Log(determinant)) / 2
 	}
 	largest := floats.Max(odds[:])
-	for i := range sizes {
-		odds[i] = math.Exp(odds[i]-largest) * c.prior / float64(len(sizes))
+	for i := range effectSizes {
+		odds[i] = math.Exp(odds[i]-largest) * c.prior / float64(len(effectSizes))
 	}
-	odds[len(sizes)] = math.Exp(-largest) * (1 - c.prior)
+	odds[len(effectSizes)] = math.Exp(-largest) * (1 - c.prior)
 	chosen := 0
-	for u := random.Float64() * floats.Sum(odds[:]); chosen < len(sizes) && u >= odds[chosen]; chosen++ {
+	for u := random.Float64() * floats.Sum(odds[:]); chosen < len(effectSizes) && u >= odds[chosen]; chosen++ {
 		u -= odds[chosen]
 	}
 	for j, column := range c.columns {
 		next := 0.0
-		if chosen < len(sizes) {
-			precision := c.squares[j] + noise/(sizes[chosen]*sizes[chosen])
+		if chosen < len(effectSizes) {
+			precision := c.squares[j] + noise/(effectSizes[chosen]*effectSizes[chosen])
 			next = fits[j]/precision + math.Sqrt(noise/precision)*random.NormFloat64()
 		}
 		if next != c.coefficients[j] {
@@ -171,20 +171,20 @@ func (c *component) recordOptimum() {
 	c.optima = append(c.optima, floats.MinIdx(effect))
 }
 
-// drawAccidents draws for each trial whether it had an accident, such as a collapse that its parameters do not explain, and of what size.
+// drawOutliers draws for each trial whether it had an accident, such as a collapse that its parameters do not explain, and of what size.
 // It updates the residuals, and returns the accidents' sum of squares. Without accidents, whichever parameter has an unusual value in such
 // a trial would get the credit for it. The other trials then have a mean other than 0, which it draws too.
-func drawAccidents(accidents, residuals []float64, noise float64, random *rand.Rand) (squares float64) {
+func drawOutliers(outliers, residuals []float64, noise float64, random *rand.Rand) (squares float64) {
 	const prior, variance = 0.02, 9.0
 	n, kept := float64(len(residuals)), variance/(variance+noise)
 	against := (1 - prior) / prior / math.Sqrt(1-kept)
 	for i := range residuals {
-		r := residuals[i] + accidents[i]
-		accidents[i] = 0
+		r := residuals[i] + outliers[i]
+		outliers[i] = 0
 		if random.Float64()*(1+against*math.Exp(-r*r*kept/noise/2)) < 1 {
-			accidents[i] = kept*r + math.Sqrt(kept*noise)*random.NormFloat64()
+			outliers[i] = kept*r + math.Sqrt(kept*noise)*random.NormFloat64()
 		}
-		residuals[i], squares = r-accidents[i], squares+accidents[i]*accidents[i]
+		residuals[i], squares = r-outliers[i], squares+outliers[i]*outliers[i]
 	}
 	floats.AddConst(math.Sqrt(noise/n)*random.NormFloat64()-floats.Sum(residuals)/n, residuals)
 	return squares
@@ -201,7 +201,7 @@ func drawShares(components []*component, y []float64, random *rand.Rand) (draws 
 	warmUp := steps / chains / 3
 	for range chains {
 		residuals := slices.Clone(y)
-		accidents := make([]float64, len(y))
+		outliers := make([]float64, len(y))
 		noise := 1.0
 		for _, c := range components {
 			clear(c.coefficients)
@@ -209,11 +209,11 @@ func drawShares(components []*component, y []float64, random *rand.Rand) (draws 
 		for step := range steps / chains {
 			shares := make([]float64, len(components))
 			for i, c := range components {
-				if squares := c.draw(residuals, noise, random); !c.nuisance {
+				if squares := c.drawCoefficients(residuals, noise, random); !c.nuisance {
 					shares[i] = squares / (n - 1)
 				}
 			}
-			unexplained := drawAccidents(accidents, residuals, noise, random) / n
+			unexplained := drawOutliers(outliers, residuals, noise, random) / n
 			noise = (priorNoise + floats.Dot(residuals, residuals)) / distuv.ChiSquared{K: n + 1, Src: random}.Rand()
 			if step < warmUp { // with little noise, a chain would keep the first explanation that it finds
 				noise = max(noise, 0.3*math.Pow(0.03, float64(step)/float64(warmUp)))

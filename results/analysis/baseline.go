@@ -44,7 +44,7 @@ func (c *Conclusion) compareBaseline() {
 		return
 	}
 	b.Gain, b.GainCI = b.configuration.Behind, b.configuration.BehindCI
-	if b.configuration.leader {
+	if b.configuration.isLeader {
 		b.Gain = 0
 	}
 }
@@ -60,27 +60,27 @@ func (c *Conclusion) usesDefaults(s *Configuration) bool {
 // baselineSentences says how the best configuration compares with the baseline.
 func (c *Conclusion) baselineSentences() []string {
 	b := c.Baseline
-	if b == nil || c.Goal == "" || len(c.Tradeoffs) > 0 || len(c.compared) == 0 || len(c.Configurations) < 2 {
+	if b == nil || c.Goal == "" || len(c.Tradeoffs) > 0 || len(c.feasible) == 0 || len(c.Configurations) < 2 {
 		return nil
 	}
 	s := b.configuration
 	_, factor := c.namer.labels.Of(c.Metric)
-	name := fmt.Sprintf("the baseline (trial %d, %s %s)", s.Trials[0], c.namer.called(c.Metric), results.FormatNumber(factor*float64(b.Mean)))
+	name := fmt.Sprintf("the baseline (trial %d, %s %s)", s.Trials[0], c.namer.displayName(c.Metric), results.FormatNumber(factor*float64(b.Mean)))
 	gain := PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI))
-	var said string
+	var sentence string
 	switch {
 	case s.Count == 0 && s.Lost() == "":
-		said = fmt.Sprintf("The baseline (trial %d) has no result yet.", s.Trials[0])
+		sentence = fmt.Sprintf("The baseline (trial %d) has no result yet.", s.Trials[0])
 	case s.Count == 0:
-		said = fmt.Sprintf("The baseline (trial %d) has no result: %s.", s.Trials[0], s.Lost())
+		sentence = fmt.Sprintf("The baseline (trial %d) has no result: %s.", s.Trials[0], s.Lost())
 	case s.Over > 0:
-		said = fmt.Sprintf("A metric constraint excludes %s.", name)
+		sentence = fmt.Sprintf("A metric constraint excludes %s.", name)
 	case !(b.Gain > 0):
-		said = fmt.Sprintf("No configuration beat %s.", name)
+		sentence = fmt.Sprintf("No configuration beat %s.", name)
 	case s.Rival && isFinite(float64(b.GainCI)):
-		said = fmt.Sprintf("The best configuration is %s better than %s, which is not statistically significant.", gain, name)
+		sentence = fmt.Sprintf("The best configuration is %s better than %s, which is not statistically significant.", gain, name)
 	default:
-		said = fmt.Sprintf("The best configuration is %s better than %s.", gain, name)
+		sentence = fmt.Sprintf("The best configuration is %s better than %s.", gain, name)
 	}
-	return []string{said}
+	return []string{sentence}
 }

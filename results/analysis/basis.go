@@ -11,8 +11,8 @@ import (
 	"swath/sweeps"
 )
 
-// shape is one way in which the objective can depend on parameters, such as a slope or a parabola.
-type shape struct {
+// basisFunction is one way in which the objective can depend on parameters, such as a slope or a parabola.
+type basisFunction struct {
 	values []float64 // for each trial
 	weight float64   // the prior variance of its coefficient, relative to the other shapes of its component
 }
@@ -23,15 +23,15 @@ const (
 	maxPairShapes = 16
 )
 
-// few is how many numbers a grid usually has for one parameter.
-const few = 8
+// maxGridValues is how many numbers a grid usually has for one parameter.
+const maxGridValues = 8
 
-// shapesOf returns the shapes of a parameter: indicators of its categories, and polynomials of its numbers. Over the trials, they have
+// basisOf returns the shapes of a parameter: indicators of its categories, and polynomials of its numbers. Over the trials, they have
 // mean 0 and variance 1, and are uncorrelated.
 //
 // A conditional parameter has no effect in the trials that lack it, so that the parameter on which it depends gets the credit for
 // the difference between the two groups.
-func shapesOf(trials []costly, name string) []shape {
+func basisOf(trials []trialCost, name string) []basisFunction {
 	n := len(trials)
 	present, numeric, numbers := make([]float64, n), make([]float64, n), make([]float64, n)
 	var categories [][]int
@@ -53,7 +53,7 @@ func shapesOf(trials []costly, name string) []shape {
 		categories[place[key]] = append(categories[place[key]], i)
 	}
 
-	var list []shape
+	var list []basisFunction
 	add := func(values []float64, weight float64) bool {
 		for _, s := range list {
 			floats.AddScaled(values, -floats.Dot(values, s.values)/float64(n), s.values)
@@ -63,7 +63,7 @@ func shapesOf(trials []costly, name string) []shape {
 			return false
 		}
 		floats.Scale(1/math.Sqrt(variance), values)
-		list = append(list, shape{values, weight})
+		list = append(list, basisFunction{values, weight})
 		return true
 	}
 	add(slices.Repeat([]float64{1}, n), 0)
@@ -77,7 +77,7 @@ func shapesOf(trials []costly, name string) []shape {
 		}
 		add(indicator, 1)
 	}
-	position, power := positions(numbers, numeric), numeric
+	position, power := normalizedPositions(numbers, numeric), numeric
 	for degree := 1; degree <= maxDegree; degree++ {
 		// A slope and a parabola are equally likely, and higher degrees ever less.
 		power = floats.MulTo(make([]float64, n), power, position)
@@ -91,10 +91,10 @@ func shapesOf(trials []costly, name string) []shape {
 	return list[omitted:]
 }
 
-// positions maps the numbers of the trials whose mask is 1 to the range from -1 to 1. A few distinct numbers are evenly spaced. Otherwise,
+// normalizedPositions maps the numbers of the trials whose mask is 1 to the range from -1 to 1. A few distinct numbers are evenly spaced. Otherwise,
 // a position is halfway between a number's rank, which resolves the region on which a search concentrated, and its place on a linear or
 // logarithmic scale, on which the objective is smoother.
-func positions(numbers, mask []float64) []float64 {
+func normalizedPositions(numbers, mask []float64) []float64 {
 	var sorted []float64
 	for i, x := range numbers {
 		if mask[i] == 1 {
@@ -121,7 +121,7 @@ func positions(numbers, mask []float64) []float64 {
 		}
 		rank, _ := slices.BinarySearch(sorted, x)
 		at := float64(rank) / float64(len(sorted)-1)
-		if len(sorted) > few {
+		if len(sorted) > maxGridValues {
 			at = (at + place(x)) / 2
 		}
 		out[i] = 2*at - 1
@@ -129,8 +129,8 @@ func positions(numbers, mask []float64) []float64 {
 	return out
 }
 
-// products returns the shapes of an interaction: the most likely products of a shape of each parameter.
-func products(a, b []shape) []shape {
+// interactionBasis returns the shapes of an interaction: the most likely products of a shape of each parameter.
+func interactionBasis(a, b []basisFunction) []basisFunction {
 	var pairs [][2]int
 	for i := range a {
 		for j := range b {
@@ -139,12 +139,12 @@ func products(a, b []shape) []shape {
 	}
 	weight := func(p [2]int) float64 { return a[p[0]].weight * b[p[1]].weight }
 	slices.SortStableFunc(pairs, func(p, q [2]int) int { return cmp.Or(cmp.Compare(weight(q), weight(p)), p[0]+p[1]-q[0]-q[1]) })
-	list := make([]shape, min(len(pairs), maxPairShapes))
+	list := make([]basisFunction, min(len(pairs), maxPairShapes))
 	for k := range list {
 		x, y := a[pairs[k][0]].values, b[pairs[k][1]].values
 		values := floats.MulTo(make([]float64, len(x)), x, y)
 		floats.AddConst(-floats.Sum(values)/float64(len(values)), values)
-		list[k] = shape{values, weight(pairs[k])}
+		list[k] = basisFunction{values, weight(pairs[k])}
 	}
 	return list
 }

@@ -43,13 +43,13 @@ type Difference struct {
 // Add adds a property. It is a difference, unless the values are equal.
 func (c *Comparison) Add(kind, name string, values ...any) {
 	texts := map[string]bool{}
-	there := false
+	hasValue := false
 	for _, v := range values {
 		texts[string(results.AppendJSON(nil, v))] = true
-		there = there || v != nil
+		hasValue = hasValue || v != nil
 	}
 	switch {
-	case !there:
+	case !hasValue:
 	case len(texts) == 1:
 		c.Same++
 	default:
@@ -83,7 +83,7 @@ func CompareTrials(names []string, trials []*sweeps.Trial, goals map[string]swee
 			return v
 		})
 	}
-	for _, r := range runParts {
+	for _, r := range provenanceProperties {
 		each("run", r.name, func(t *sweeps.Trial) any {
 			if t.Run == nil {
 				return nil
@@ -119,8 +119,8 @@ func CompareTrials(names []string, trials []*sweeps.Trial, goals map[string]swee
 	return c
 }
 
-// runParts are the properties of an attempt's run.
-var runParts = []struct {
+// provenanceProperties are the properties of an attempt's run.
+var provenanceProperties = []struct {
 	name string
 	of   func(r *sweeps.Provenance) string
 }{
@@ -246,7 +246,7 @@ func WriteComparison(w io.Writer, c Comparison, asJSON bool, layout results.Layo
 			if _, is := v.(float64); is && d.Kind == results.OfParam {
 				rows[i][1+j] = sweeps.ValueText(v, d.Values...)
 			} else if v != nil {
-				rows[i][1+j] = brief(v)
+				rows[i][1+j] = formatValue(v)
 			}
 		}
 	}
@@ -259,20 +259,20 @@ func WriteComparison(w io.Writer, c Comparison, asJSON bool, layout results.Layo
 	return err
 }
 
-// brief formats a value for display.
-func brief(v any) string {
+// formatValue formats a value for display.
+func formatValue(v any) string {
 	switch v := v.(type) {
 	case float64:
 		return results.FormatNumber(v)
 	case []any:
 		texts := make([]string, len(v))
 		for i, item := range v {
-			texts[i] = brief(item)
+			texts[i] = formatValue(item)
 		}
 		return strings.Join(texts, ", ")
 	case map[string]any:
 		if low, ok := v["min"]; ok && len(v) == 2 {
-			return brief(low) + " to " + brief(v["max"])
+			return formatValue(low) + " to " + formatValue(v["max"])
 		}
 	}
 	return results.PlainText(v)
@@ -281,7 +281,7 @@ func brief(v any) string {
 // AppendJSON appends the comparison as one JSON object, whose keys are a contract.
 func (c *Comparison) AppendJSON(b []byte) []byte {
 	b = append(b, `{"compared":`...)
-	b = results.AppendJSON(b, anyOf(c.Names))
+	b = results.AppendJSON(b, toAnySlice(c.Names))
 	b = append(b, `,"differences":[`...)
 	for i, d := range c.Differences {
 		if i > 0 {
@@ -295,7 +295,7 @@ func (c *Comparison) AppendJSON(b []byte) []byte {
 	b = results.AppendJSON(b, c.Same)
 	if p := c.Pairs; p != nil {
 		b = sweeps.AppendMap(append(b, `,"pairs":`...), map[string]any{
-			"metric": p.Metric, "shared": anyOf(p.Shared), "count": p.Count, "difference": p.Difference, "ci": p.CI,
+			"metric": p.Metric, "shared": toAnySlice(p.Shared), "count": p.Count, "difference": p.Difference, "ci": p.CI,
 		}, results.AppendJSON)
 	}
 	if len(c.Changes) > 0 {
@@ -308,7 +308,7 @@ func (c *Comparison) AppendJSON(b []byte) []byte {
 	return append(b, '}')
 }
 
-func anyOf(texts []string) []any {
+func toAnySlice(texts []string) []any {
 	list := make([]any, len(texts))
 	for i, t := range texts {
 		list[i] = t

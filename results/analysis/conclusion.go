@@ -69,26 +69,26 @@ type Conclusion struct {
 	// Catalog tells scores from settings. Set it before [Conclusion.AddOthers]; without it, all numbers count as scores.
 	Catalog sweeps.MetricCatalog `json:"-"`
 
-	ranking     partRanking // what the summary describes, in the units of the trials
-	namer       namer
-	file        *spec.Spec
-	rows        []results.Row
-	roles       roles
-	tuned       tuned            // of a part
-	reported    reported         // of a part
-	lead        string           // the first sentence
-	shortLead   string           // the same without configurations; may be empty
-	remarks     []string         // the sentences between the first and the notes
-	compared    []*Configuration // the feasible configurations of the ranking, in the units of the labels
-	moving      []*Configuration // those that may overtake the best one with more training
-	constraints string           // the metric constraints
-	grid        bool
-	unseeded    bool // no trial has a seed
-	peaks       bool // the best value of some trial is not its last value
-	crash       *results.Row
-	atEdge      []edge
-	grouping    string // for groups: the note on the configurations that they were compared on
-	matched     bool   // for groups: configurations that some groups lack were left out
+	ranking             partRanking // what the summary describes, in the units of the trials
+	namer               namer
+	file                *spec.Spec
+	rows                []results.Row
+	roles               roles
+	tunedResult         tunedResult      // of a part
+	winnerMetrics       winnerMetrics    // of a part
+	leadSentence        string           // the first sentence
+	shortLead           string           // the same without configurations; may be empty
+	remarks             []string         // the sentences between the first and the notes
+	feasible            []*Configuration // the feasible configurations of the ranking, in the units of the labels
+	mayOvertake         []*Configuration // those that may overtake the best one with more training
+	constraints         string           // the metric constraints
+	isGrid              bool
+	unseeded            bool // no trial has a seed
+	bestDiffersFromLast bool // the best value of some trial is not its last value
+	bestFailedTrial     *results.Row
+	rangeEdges          []rangeEdge
+	groupingNote        string // for groups: the note on the configurations that they were compared on
+	omitsUnmatched      bool   // for groups: configurations that some groups lack were left out
 }
 
 // Conclude summarizes a sweep from its trials.
@@ -144,11 +144,11 @@ func ConcludeFor(metric string, file *spec.Spec, rows []results.Row, tuned ...st
 func newConclusion(p *partRanking, n namer) *Conclusion {
 	file := p.file
 	c := &Conclusion{
-		Metric: p.metric, Goal: p.goal, Goals: p.objectives, Averaged: p.averaged, Adaptive: file.Method.Searches(),
+		Metric: p.metric, Goal: p.goal, Goals: p.objectives, Averaged: p.averagedParams, Adaptive: file.Method.Searches(),
 		Configurations: append([]*Configuration{}, p.configurations...), Tradeoffs: p.front, Names: []string{}, Effects: []Effect{},
-		Trials: len(p.rows), Stopped: p.stopped, Short: p.allStopped, IdenticalSeeds: p.noise.identical(),
-		ranking: *p, namer: n, file: file, rows: p.rows, roles: p.roles, compared: p.feasible, peaks: p.peaks,
-		constraints: file.Limits.String(), grid: file.Method == spec.Grid,
+		Trials: len(p.rows), Stopped: p.stoppedCount, Short: p.allStopped, IdenticalSeeds: p.noise.hasIdenticalSeeds(),
+		ranking: *p, namer: n, file: file, rows: p.rows, roles: p.roles, feasible: p.feasible, bestDiffersFromLast: p.bestDiffersFromLast,
+		constraints: file.Limits.String(), isGrid: file.Method == spec.Grid,
 	}
 	if c.Goal != "" {
 		c.Rule = RuleOf(file, c.Metric)
@@ -159,7 +159,7 @@ func newConclusion(p *partRanking, n namer) *Conclusion {
 
 // conclude adds the names, the effects and the text to a new summary.
 func (c *Conclusion) conclude() {
-	c.Saved = c.estimateSaving()
+	c.Saved = c.estimateSavings()
 	if c.ranking.parts != nil {
 		c.concludeParts()
 		return
@@ -169,8 +169,8 @@ func (c *Conclusion) conclude() {
 	if adoptedRace {
 		c.Configurations = c.ranking.beforeRace
 	}
-	c.Names, c.Count = append(c.Names, c.varying()...), len(c.Configurations)
-	c.nameListed()
+	c.Names, c.Count = append(c.Names, c.findVaryingParams()...), len(c.Configurations)
+	c.nameListedConfigurations()
 	c.Baseline = c.findBaseline()
 	valued := withResult(c.Configurations)
 	if len(valued) == 0 {
@@ -180,25 +180,25 @@ func (c *Conclusion) conclude() {
 		isPopulation := c.file.Adjusts() // the values of the last round do not explain a member's result
 		c.checkBudgetRanks()
 		if !isPopulation {
-			c.effects(valued[0])
+			c.estimateEffects(valued[0])
 		}
 		if adoptedRace {
 			c.Configurations = final
-			c.nameListed()
+			c.nameListedConfigurations()
 			c.Baseline = c.findBaseline()
 		}
 		c.compareBaseline()
-		c.crash = c.bestCrash(c.rows)
+		c.bestFailedTrial = c.findBestFailedTrial(c.rows)
 		if !isPopulation {
-			c.atEdge = c.findEdges()
+			c.rangeEdges = c.findRangeEdges()
 		}
 	}
-	c.say()
+	c.composeText()
 }
 
-// nameListed names the configurations that JSON output lists.
-func (c *Conclusion) nameListed() {
-	for _, s := range c.Configurations[:min(len(c.Configurations), mostListed)] {
+// nameListedConfigurations names the configurations that JSON output lists.
+func (c *Conclusion) nameListedConfigurations() {
+	for _, s := range c.Configurations[:min(len(c.Configurations), maxListed)] {
 		c.setNames(s)
 	}
 }
@@ -207,7 +207,7 @@ func (c *Conclusion) nameListed() {
 func (c *Conclusion) Ranking() Ranking { return Ranking{&c.ranking} }
 
 // Unpromoted reports whether a multi-fidelity search gave the trial a smaller budget than its best trials. Its value is in no mean.
-func (c *Conclusion) Unpromoted(r *results.Row) bool { return c.ranking.unpromoted(r) }
+func (c *Conclusion) Unpromoted(r *results.Row) bool { return c.ranking.isUnpromoted(r) }
 
 // Separate returns the parameters whose values each have their own ranking: the separate and the compared ones.
 func (c *Conclusion) Separate() []string { return c.roles.partNames() }
@@ -215,8 +215,8 @@ func (c *Conclusion) Separate() []string { return c.roles.partNames() }
 // Compared returns the parameters whose values are compared after each was tuned.
 func (c *Conclusion) Compared() []string { return c.roles.comparedNames() }
 
-// mostListed limits the configurations in JSON output.
-const mostListed = 100
+// maxListed limits the configurations in JSON output.
+const maxListed = 100
 
 // maxCurves limits the number of curves that are read to compare trials at a common step.
 const maxCurves = 4000
@@ -242,20 +242,20 @@ func (c *Conclusion) Compare(values map[int64]float64) {
 		return
 	}
 	for _, part := range c.Each() {
-		atStep := part.ranking.atStep(values)
+		atStep := part.ranking.rerankAtStep(values)
 		if atStep.noise == nil {
 			continue
 		}
 		early := &Conclusion{
 			Metric: c.Metric, Goal: c.Goal, Names: part.Names, Configurations: atStep.configurations, Short: true,
-			ranking: *atStep, namer: c.namer, file: c.file, roles: part.roles, grid: c.grid, peaks: atStep.peaks,
+			ranking: *atStep, namer: c.namer, file: c.file, roles: part.roles, isGrid: c.isGrid, bestDiffersFromLast: atStep.bestDiffersFromLast,
 		}
-		early.effects(part.Configurations[0])
+		early.estimateEffects(part.Configurations[0])
 		part.Effects, part.Unclear = append([]Effect{}, early.Effects...), early.Unclear
 		for i := range part.Effects {
 			if e := &part.Effects[i]; e.Sentence != "" {
 				e.Step = c.ranking.commonStep
-				e.Sentence = part.told(e)
+				e.Sentence = part.effectSentence(e)
 			}
 		}
 	}
@@ -265,8 +265,8 @@ func (c *Conclusion) Compare(values map[int64]float64) {
 // Listed returns the summary with only the best configurations, for JSON output. Its ranking is empty.
 func (c *Conclusion) Listed() *Conclusion {
 	short := *c
-	short.Configurations, short.Tradeoffs = c.Configurations[:min(len(c.Configurations), mostListed)], c.Tradeoffs[:min(len(c.Tradeoffs), mostListed)]
-	short.compared = nil
+	short.Configurations, short.Tradeoffs = c.Configurations[:min(len(c.Configurations), maxListed)], c.Tradeoffs[:min(len(c.Tradeoffs), maxListed)]
+	short.feasible = nil
 	short.rows = nil
 	short.Parts = nil
 	// The result may be cached, so its ranking must not hold on to all trials either.
@@ -276,19 +276,19 @@ func (c *Conclusion) Listed() *Conclusion {
 	p.feasible = nil
 	p.front = nil
 	p.beforeRace = nil
-	for _, part := range c.Parts[:min(len(c.Parts), mostListed)] {
+	for _, part := range c.Parts[:min(len(c.Parts), maxListed)] {
 		short.Parts = append(short.Parts, part.Listed())
 	}
 	return &short
 }
 
-// varying returns the parameters in which configurations differ, in the order of the file, without derived ones and the budget.
-func (c *Conclusion) varying() []string {
+// findVaryingParams returns the parameters in which configurations differ, in the order of the file, without derived ones and the budget.
+func (c *Conclusion) findVaryingParams() []string {
 	file, list := c.file, c.Configurations
 	order := map[string]int{}
 	for i, p := range file.Space.Parameters() {
 		order[p.Name] = i
-		if p.Distribution == spec.Derived || slices.Contains(c.roles.progress, p.Name) {
+		if p.Distribution == spec.Derived || slices.Contains(c.roles.budgetParams, p.Name) {
 			order[p.Name] = -1
 		}
 	}

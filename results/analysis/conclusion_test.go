@@ -14,8 +14,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// tried returns a finished trial. params are names and values.
-func tried(acc float64, params ...any) results.Row {
+// finishedRow returns a finished trial. params are names and values.
+func finishedRow(acc float64, params ...any) results.Row {
 	r := results.Row{State: sweeps.TrialFinished, Class: sweeps.ClassOK, Params: sweeps.Params{}, Metrics: map[string]float64{"acc": acc}, Best: map[string]float64{"acc": acc}}
 	for i := 0; i < len(params); i += 2 {
 		r.Params[params[i].(string)] = params[i+1]
@@ -23,8 +23,8 @@ func tried(acc float64, params ...any) results.Row {
 	return r
 }
 
-// concluded answers a sweep for the accuracy. more are lines of its file.
-func concluded(t *testing.T, more string, rows []results.Row) *Conclusion {
+// conclusionOf answers a sweep for the accuracy. more are lines of its file.
+func conclusionOf(t *testing.T, more string, rows []results.Row) *Conclusion {
 	t.Helper()
 	file, err := spec.Parse([]byte("program: x\nmetric: {name: acc, goal: maximize}\nparameters: {x: {values: [1, 2]}}\n"+more), "s.yaml")
 	if err != nil {
@@ -51,13 +51,13 @@ func gridRows() (rows []results.Row) {
 		0.86885, 0.88077, 0.86994, 0.89417, 0.89508, 0.89588, 0.89601, 0.89893, 0.88246, 0.90006, 0.89984, 0.89875,
 		0.8756, 0.86557, 0.86915, 0.88133, 0.89057, 0.88296, 0.88517, 0.90095, 0.8943, 0.89544, 0.89616, 0.88966,
 	} {
-		rows = append(rows, tried(acc, "lr", []float64{0.01, 0.03, 0.1, 0.3}[i/12], "augmentation", []string{"none", "flip", "mixup", "randaugment"}[i/3%4], "seed", int64(i%3)))
+		rows = append(rows, finishedRow(acc, "lr", []float64{0.01, 0.03, 0.1, 0.3}[i/12], "augmentation", []string{"none", "flip", "mixup", "randaugment"}[i/3%4], "seed", int64(i%3)))
 	}
 	return rows
 }
 
 func TestConclusionOfAGrid(t *testing.T) {
-	c := concluded(t, "method: grid\n", gridRows())
+	c := conclusionOf(t, "method: grid\n", gridRows())
 	best := c.Configurations[0]
 	expect(t, "the best mean", best.Mean, 0.89955)
 	// The intervals of the best mean and of the effect allow for selection among 5 configurations and 12 pairs of levels.
@@ -86,10 +86,10 @@ func TestConfigurationsWithTheirOwnDeviation(t *testing.T) {
 	var rows []results.Row
 	for i, list := range [][]float64{{3.0, 3.002, 2.999, 3.001, 2.997}, {2.0, 2.5, 1.4, 2.9, 1.1}, {1.00, 1.001, 0.999, 1.002, 0.998}} {
 		for seed, acc := range list {
-			rows = append(rows, tried(acc, "x", int64(i), "seed", int64(seed)))
+			rows = append(rows, finishedRow(acc, "x", int64(i), "seed", int64(seed)))
 		}
 	}
-	c := concluded(t, "method: grid\n", rows)
+	c := conclusionOf(t, "method: grid\n", rows)
 	// The noisy configuration keeps its standard deviation of 0.75. Five quiet seeds may have missed such a run, so the others get part of it.
 	for i, want := range [][2]float64{{0.2, 0.45}, {0.8, 0.93}, {0.2, 0.45}} {
 		if ci := float64(c.Configurations[i].CI); ci < want[0] || ci > want[1] {
@@ -100,11 +100,11 @@ func TestConfigurationsWithTheirOwnDeviation(t *testing.T) {
 
 // More seeds for the best configuration move no mean of a parameter.
 func TestExtraSeedsMoveNoMean(t *testing.T) {
-	rows := []results.Row{tried(40, "lr", 0.1, "width", int64(8)), tried(80, "lr", 0.1, "width", int64(64)), tried(40, "lr", 0.2, "width", int64(8))}
+	rows := []results.Row{finishedRow(40, "lr", 0.1, "width", int64(8)), finishedRow(80, "lr", 0.1, "width", int64(64)), finishedRow(40, "lr", 0.2, "width", int64(8))}
 	for seed := range int64(5) {
-		rows = append(rows, tried(80, "lr", 0.2, "width", int64(64), "seed", seed))
+		rows = append(rows, finishedRow(80, "lr", 0.2, "width", int64(64), "seed", seed))
 	}
-	c := concluded(t, "method: grid\n", rows)
+	c := conclusionOf(t, "method: grid\n", rows)
 	want := []string{"width: 64 is 40 better than 8", "lr: all values gave the same acc"}
 	if got := c.Told(); !slices.Equal(got, want) {
 		t.Errorf("the effects are %q", got)
@@ -116,13 +116,13 @@ func TestExtraSeedsMoveNoMean(t *testing.T) {
 
 // Numbers with one decimal are often equal by chance. That two pairs have the same difference does not make it certain.
 func TestRoundedNumbersAreNotCertain(t *testing.T) {
-	c := concluded(t, "method: grid\n", []results.Row{
-		tried(0.7, "a", int64(1), "b", int64(1)), tried(0.8, "a", int64(2), "b", int64(1)), tried(0.7, "a", int64(1), "b", int64(2)), tried(0.8, "a", int64(2), "b", int64(2)),
+	c := conclusionOf(t, "method: grid\n", []results.Row{
+		finishedRow(0.7, "a", int64(1), "b", int64(1)), finishedRow(0.8, "a", int64(2), "b", int64(1)), finishedRow(0.7, "a", int64(1), "b", int64(2)), finishedRow(0.8, "a", int64(2), "b", int64(2)),
 	})
 	if got := c.Told(); !slices.Equal(got, []string{"b: all values gave the same acc", "too few trials to tell: a"}) {
 		t.Errorf("the effects are %q", got)
 	}
-	c = concluded(t, "method: grid\n", []results.Row{tried(0.8, "a", int64(1), "seed", int64(1)), tried(0.8, "a", int64(1), "seed", int64(2)), tried(0.7, "a", int64(2))})
+	c = conclusionOf(t, "method: grid\n", []results.Row{finishedRow(0.8, "a", int64(1), "seed", int64(1)), finishedRow(0.8, "a", int64(1), "seed", int64(2)), finishedRow(0.7, "a", int64(2))})
 	if !c.Configurations[1].Rival {
 		t.Errorf("two equal seeds decide: %s", c.Answer)
 	}
@@ -133,14 +133,14 @@ func TestEffectsOfMixedValues(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 8))
 	var rows []results.Row
 	for i := range 60 {
-		r := tried(0.8+0.01*random.NormFloat64(), "name", fmt.Sprint("run ", i), "momentum", random.Float64())
+		r := finishedRow(0.8+0.01*random.NormFloat64(), "name", fmt.Sprint("run ", i), "momentum", random.Float64())
 		if i%3 == 0 {
 			r.Params["momentum"], r.Best["acc"] = nil, r.Best["acc"]-0.2
 			r.Metrics = r.Best
 		}
 		rows = append(rows, r)
 	}
-	got := concluded(t, "method: random\nrun_cap: 60\n", rows).Told()
+	got := conclusionOf(t, "method: random\nrun_cap: 60\n", rows).Told()
 	if len(got) != 2 || !regexp.MustCompile(`^momentum: [0-9.]+ to [0-9.]+ is 0\.\d+ ± 0\.\d+ better than null \(across \d+ configurations\)$`).MatchString(got[0]) || got[1] != "too few trials to tell: name" {
 		t.Errorf("the effects are %q", got)
 	}
@@ -154,44 +154,44 @@ func TestOneMoreSeedKeepsTheEffects(t *testing.T) {
 			rows = append(rows, r)
 		}
 	}
-	before := concluded(t, "method: grid\n", rows).Told()
+	before := conclusionOf(t, "method: grid\n", rows).Told()
 	rows = append(rows, gridRows()[34])
-	after := concluded(t, "method: grid\n", rows).Told()
+	after := conclusionOf(t, "method: grid\n", rows).Told()
 	if len(before) != 2 || !strings.HasPrefix(before[0], "lr: 0.1 is ") || !strings.HasPrefix(after[0], "lr: 0.1 is ") {
 		t.Errorf("before: %q, after: %q", before, after)
 	}
 }
 
 func TestAnswers(t *testing.T) {
-	stopped, diverged, other := tried(0.95, "x", int64(3)), tried(0.9, "x", int64(1), "seed", int64(2)), tried(0.4, "x", int64(2), "seed", int64(2))
+	stopped, diverged, other := finishedRow(0.95, "x", int64(3)), finishedRow(0.9, "x", int64(1), "seed", int64(2)), finishedRow(0.4, "x", int64(2), "seed", int64(2))
 	stopped.Class = sweeps.ClassStopped
 	diverged.Metrics = map[string]float64{"acc": math.NaN()}
-	seeds := []results.Row{tried(0.8, "x", int64(1), "seed", int64(0)), tried(0.82, "x", int64(1), "seed", int64(1)), tried(0.5, "x", int64(2), "seed", int64(0)), tried(0.52, "x", int64(2), "seed", int64(1))}
-	behind := tried(0.75, "x", int64(3))
+	seeds := []results.Row{finishedRow(0.8, "x", int64(1), "seed", int64(0)), finishedRow(0.82, "x", int64(1), "seed", int64(1)), finishedRow(0.5, "x", int64(2), "seed", int64(0)), finishedRow(0.52, "x", int64(2), "seed", int64(1))}
+	behind := finishedRow(0.75, "x", int64(3))
 	behind.Class = sweeps.ClassStopped
 	for name, c := range map[string]struct {
 		rows []results.Row
 		says string
 	}{
 		"nothing yet":           {nil, ""},
-		"one trial each":        {[]results.Row{tried(0.5, "x", int64(1)), tried(0.4, "x", int64(2))}, "The best configuration is x=1, with the highest acc 0.5 (one trial). Only one seed was run, so the ranking may be due to noise."},
+		"one trial each":        {[]results.Row{finishedRow(0.5, "x", int64(1)), finishedRow(0.4, "x", int64(2))}, "The best configuration is x=1, with the highest acc 0.5 (one trial). Only one seed was run, so the ranking may be due to noise."},
 		"clearly worse":         {seeds, "The best configuration is x=1, with the highest acc 0.810 ± 0.043 (mean of 2 trials, 95% confidence interval). All other configurations are significantly worse."},
-		"one more, tried once":  {append(slices.Clone(seeds), tried(0.809, "x", int64(3))), "The best configuration is x=1, with the highest acc 0.810 ± 0.062 (mean of 2 trials, 95% confidence interval). 1 contender is not significantly worse: see trial 4."},
+		"one more, tried once":  {append(slices.Clone(seeds), finishedRow(0.809, "x", int64(3))), "The best configuration is x=1, with the highest acc 0.810 ± 0.062 (mean of 2 trials, 95% confidence interval). 1 contender is not significantly worse: see trial 4."},
 		"a seed of it diverged": {append(slices.Clone(seeds), diverged, other), "The mean of x=1 is better, but cannot win, because it has only 2 of 3 trials (1 diverged)."},
 		"stopped while it led":  {append(slices.Clone(seeds), stopped), "1 trial counts although it was stopped early, because it had already beaten the complete ones."},
 		"stopped while behind": {append(slices.Clone(seeds), behind), "All other configurations with a result are significantly worse. 1 of 5 trials was stopped early and is excluded. " +
 			"Consider a wider range, because the best value is at its edge: x=1 (lower end)."},
 		"all were stopped early": {[]results.Row{stopped}, "The trials reach acc 0.95 (one trial; 1 stopped early). All trials were stopped early, so their values are from shorter training runs."},
-		"all alike":              {[]results.Row{tried(0.5, "x", int64(1)), tried(0.5, "x", int64(2))}, "No configuration is best: all 2 have the same acc, 0.5."},
+		"all alike":              {[]results.Row{finishedRow(0.5, "x", int64(1)), finishedRow(0.5, "x", int64(2))}, "No configuration is best: all 2 have the same acc, 0.5."},
 	} {
-		if got := concluded(t, "method: grid\n", c.rows).Answer; !strings.HasSuffix(got, c.says) || c.says == "" && got != "" {
+		if got := conclusionOf(t, "method: grid\n", c.rows).Answer; !strings.HasSuffix(got, c.says) || c.says == "" && got != "" {
 			t.Errorf("%s: the answer is %q", name, got)
 		}
 	}
 }
 
 func TestStanding(t *testing.T) {
-	c := concluded(t, "method: grid\n", gridRows())
+	c := conclusionOf(t, "method: grid\n", gridRows())
 	for index, want := range map[int64]string{
 		33: "augmentation=randaugment, lr=0.1 reaches acc 0.8995 ± 0.0080 (mean of 3 trials, 95% confidence interval), the best of all configurations",
 		27: "augmentation=flip, lr=0.1 reaches acc 0.8950 ± 0.0059 (mean of 3 trials, 95% confidence interval), not significantly worse than the best configuration, augmentation=randaugment, lr=0.1",
@@ -207,11 +207,11 @@ func TestStanding(t *testing.T) {
 func TestTradeoffs(t *testing.T) {
 	var rows []results.Row
 	for i, values := range [][2]float64{{0.5, 4}, {0.6, 9}, {0.55, 10}, {0.7, 20}} {
-		r := tried(values[0], "x", int64(i))
+		r := finishedRow(values[0], "x", int64(i))
 		r.Best["latency"], r.Metrics["latency"] = values[1], values[1]
 		rows = append(rows, r)
 	}
-	c := concluded(t, "method: grid\nmetrics: [{name: latency, goal: minimize}]\n", rows)
+	c := conclusionOf(t, "method: grid\nmetrics: [{name: latency, goal: minimize}]\n", rows)
 	if want := "Pareto front of acc and latency: x=3 (acc 0.7, latency 20); x=1 (acc 0.6, latency 9); x=0 (acc 0.5, latency 4)."; c.Answer != want {
 		t.Errorf("the answer is %q", c.Answer)
 	}
@@ -225,10 +225,10 @@ func TestEqualConfigurationsAreSeldomCalledWorse(t *testing.T) {
 		var rows []results.Row
 		for x := range int64(8) {
 			for seed := range int64(5) {
-				rows = append(rows, tried(random.NormFloat64(), "x", x, "seed", seed))
+				rows = append(rows, finishedRow(random.NormFloat64(), "x", x, "seed", seed))
 			}
 		}
-		if c := concluded(t, "method: grid\n", rows); c.Effects[0].Sentence != "" || slices.ContainsFunc(c.Configurations[1:], func(s *Configuration) bool { return !s.Rival }) {
+		if c := conclusionOf(t, "method: grid\n", rows); c.Effects[0].Sentence != "" || slices.ContainsFunc(c.Configurations[1:], func(s *Configuration) bool { return !s.Rival }) {
 			wrong++
 		}
 	}
@@ -246,9 +246,9 @@ func TestWhereASearchSettled(t *testing.T) {
 		if i < 50 && i%2 == 0 || i%40 == 7 {
 			optimizer, gain = "adam", 0
 		}
-		rows = append(rows, tried(0.8+gain+0.01*random.NormFloat64(), "optimizer", optimizer, "dropout", random.Float64()))
+		rows = append(rows, finishedRow(0.8+gain+0.01*random.NormFloat64(), "optimizer", optimizer, "dropout", random.Float64()))
 	}
-	c := concluded(t, "method: bayes\nrun_cap: 200\n", rows)
+	c := conclusionOf(t, "method: bayes\nrun_cap: 200\n", rows)
 	if e := c.Effects[1]; e.Better != "" || e.SettledOn != "sgd" || e.Settled != 49 || len(c.Told()) > 0 {
 		t.Errorf("the effect is %+v, and the sentences are %q", e, c.Told())
 	}
@@ -259,11 +259,11 @@ func TestEffectsNameViolatedConstraints(t *testing.T) {
 	var rows []results.Row
 	for i := range int64(12) {
 		wide := i % 2
-		r := tried(0.8+0.1*float64(wide)+0.001*math.Sin(float64(i*i)), "width", int64(32)<<wide, "depth", i/2%2, "seed", i/4)
+		r := finishedRow(0.8+0.1*float64(wide)+0.001*math.Sin(float64(i*i)), "width", int64(32)<<wide, "depth", i/2%2, "seed", i/4)
 		r.Violation = float64(wide)
 		rows = append(rows, r)
 	}
-	told := concluded(t, "method: grid\nconstraints: [metrics.latency < 5]\n", rows).Told()[0]
+	told := conclusionOf(t, "method: grid\nconstraints: [metrics.latency < 5]\n", rows).Told()[0]
 	if contains(t, told, "width: 64 is", "; with 64, the constraint latency < 5 is violated in 2 of 2 configurations"); strings.Contains(told, "interact") {
 		t.Errorf("the effect is %q", told)
 	}
@@ -275,7 +275,7 @@ func TestEffectsOfStoppedTrials(t *testing.T) {
 	var rows []results.Row
 	values := map[int64]float64{}
 	for i := range int64(20) {
-		r := tried(0.9+0.002*random.NormFloat64(), "optimizer", "sgd", "lr", random.Float64())
+		r := finishedRow(0.9+0.002*random.NormFloat64(), "optimizer", "sgd", "lr", random.Float64())
 		r.Reached, values[i] = 20, 0.5+0.01*random.NormFloat64()
 		if i%2 == 0 {
 			r.Params["optimizer"], r.Class, r.Reached = "adam", sweeps.ClassStopped, 3
@@ -284,7 +284,7 @@ func TestEffectsOfStoppedTrials(t *testing.T) {
 		}
 		rows = append(rows, r)
 	}
-	c := concluded(t, "method: random\nrun_cap: 20\n", rows)
+	c := conclusionOf(t, "method: random\nrun_cap: 20\n", rows)
 	if got := c.Told(); !slices.Equal(got, []string{"too few trials to tell: lr, optimizer"}) || c.Early() != "acc.at(3)" {
 		t.Errorf("the whole trainings say %q; all can be compared by %s", got, c.Early())
 	}
@@ -310,7 +310,7 @@ func TestIntervalsAreNeverZero(t *testing.T) {
 
 // What is better for one goal may be worse for another, so the sentence names the goal.
 func TestEffectsOfSeveralGoals(t *testing.T) {
-	c := concluded(t, "method: grid\nmetrics: [{name: ms, goal: minimize}]\n", gridRows())
+	c := conclusionOf(t, "method: grid\nmetrics: [{name: ms, goal: minimize}]\n", gridRows())
 	if want := "lr: 0.1 is 0.064 ± 0.006 better in acc than 0.01"; c.Effects[0].Sentence != want {
 		t.Errorf("the effect is %q, want %q", c.Effects[0].Sentence, want)
 	}
@@ -319,7 +319,7 @@ func TestEffectsOfSeveralGoals(t *testing.T) {
 // Human-readable sentences and numbers use the sweep file's labels. The machine-readable summary is unchanged.
 func TestLabelledConclusion(t *testing.T) {
 	labels := "method: grid\nlabels: {lr: Learning rate, acc: {text: Accuracy, unit: '%', factor: 100}}\n"
-	c := concluded(t, labels, gridRows())
+	c := conclusionOf(t, labels, gridRows())
 	file, err := spec.Parse([]byte("program: x\nparameters: {x: {value: 1}}\n"+labels), "s.yaml")
 	if err != nil {
 		t.Fatal(err)

@@ -48,21 +48,21 @@ type Configuration struct {
 	Goals map[string]NullFloat `json:"goals,omitempty"`
 	Time  time.Duration        `json:"-"` // the mean duration of the trials in the mean
 
-	values    []float64            // of the trials in the mean
-	inMean    []int64              // their indices
-	seeds     []int                // for each value, the index of its combination of averaged parameters
-	last      float64              // the mean of the trials' last values
-	goals     map[string][]float64 // the values of each metric in Goals
-	parts     []*Configuration     // the configurations of a group, unless they are a random sample
-	ranked    []rankedTrial        // the trials with a result, the best first
-	failure   string               // the error of a failed trial
-	violation float64
-	evidence  sweeps.Feasibility
-	added     int // of the trials in the mean, those with an added seed
-	leader    bool
-	survivors bool // the mean lacks seeds that did badly
+	values          []float64            // of the trials in the mean
+	trialsInMean    []int64              // their indices
+	seeds           []int                // for each value, the index of its combination of averaged parameters
+	lastMean        float64              // the mean of the trials' last values
+	goals           map[string][]float64 // the values of each metric in Goals
+	members         []*Configuration     // the configurations of a group, unless they are a random sample
+	rankedTrials    []rankedTrial        // the trials with a result, the best first
+	failure         string               // the error of a failed trial
+	violation       float64
+	feasibility     sweeps.Feasibility
+	addedSeedCount  int // of the trials in the mean, those with an added seed
+	isLeader        bool
+	hasSurvivorBias bool // the mean lacks seeds that did badly
 
-	noise            *noise
+	noise            *noiseModel
 	squares, freedom float64 // of the errors
 	prior            float64 // of the variance, if it is moderated
 }
@@ -70,27 +70,27 @@ type Configuration struct {
 // Values returns the numbers behind the mean: those of the trials, or the means of the configurations in a group.
 func (s *Configuration) Values() []float64 { return s.values }
 
-// runs returns the number of trials that are not redundant.
-func (s *Configuration) runs() int { return len(s.Trials) - s.Redundant }
+// distinctTrialCount returns the number of trials that are not redundant.
+func (s *Configuration) distinctTrialCount() int { return len(s.Trials) - s.Redundant }
 
 // hasOnlyStoppedTrials reports whether the mean is that of trials that were stopped early.
 func (s *Configuration) hasOnlyStoppedTrials() bool {
-	return !s.survivors && s.Stopped >= max(s.Count, 1)
+	return !s.hasSurvivorBias && s.Stopped >= max(s.Count, 1)
 }
 
-// pruned reports whether early stopping has eliminated the configuration.
-func (s *Configuration) pruned() bool { return s.Count == 0 && s.Stopped > 0 }
+// isPruned reports whether early stopping has eliminated the configuration.
+func (s *Configuration) isPruned() bool { return s.Count == 0 && s.Stopped > 0 }
 
 // competesWith reports whether only the means decide between a configuration and a better-ranked one.
 func (s *Configuration) competesWith(leader *Configuration) bool {
-	return s.Count > 0 && s.Over == 0 && s.survivors == leader.survivors
+	return s.Count > 0 && s.Over == 0 && s.hasSurvivorBias == leader.hasSurvivorBias
 }
 
-// leadsBySurvivors reports whether the mean is better than the winner's, but omits stopped or diverged seeds.
-func (s *Configuration) leadsBySurvivors() bool { return s.survivors && s.Behind < 0 }
+// leadsBySurvivorBias reports whether the mean is better than the winner's, but omits stopped or diverged seeds.
+func (s *Configuration) leadsBySurvivorBias() bool { return s.hasSurvivorBias && s.Behind < 0 }
 
 // Leading reports whether the configuration is the best, or not significantly worse. That includes undecided ones.
-func (s *Configuration) Leading() bool { return s.leader || s.Rival }
+func (s *Configuration) Leading() bool { return s.isLeader || s.Rival }
 
 // NullFloat is a float that is NaN if it is unknown, and then encodes as null in JSON.
 type NullFloat float64
@@ -116,11 +116,11 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 	place := make(map[string]*Configuration, len(rows))
 	seeds := map[string]int{}
 	stopped := map[*Configuration][]*results.Row{}
-	keys, transient := make([]string, len(rows)), failedTransiently()
+	keys, transient := make([]string, len(rows)), newTransientFailureCheck()
 	for i := range rows {
-		keys[i] = p.roles.key(rows[i].Params)
+		keys[i] = p.roles.configurationKey(rows[i].Params)
 	}
-	redundant := p.redundant(rows, keys, transient)
+	redundant := p.findRedundantTrials(rows, keys, transient)
 	owners := make([]*Configuration, len(rows))
 	for i, key := range keys {
 		r := &rows[i]
@@ -131,15 +131,15 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 		}
 		s.Trials = append(s.Trials, r.Index)
 		owners[i] = s
-		s.evidence.Add(r.Completion(p.metric), r.ConstraintCheck)
+		s.feasibility.Add(r.Completion(p.metric), r.ConstraintCheck)
 		switch {
 		case redundant[r]:
 			s.Redundant++
-			if v, ok := p.value(r); ok && !p.unpromoted(r) { // a copy is still listed beside its original
-				s.ranked = append(s.ranked, rankedTrial{r.Index, p.goal.Cost(v), p.goal.Cost(p.lastValue(r, v))})
+			if v, ok := p.resultOf(r); ok && !p.isUnpromoted(r) { // a copy is still listed beside its original
+				s.rankedTrials = append(s.rankedTrials, rankedTrial{r.Index, p.goal.Cost(v), p.goal.Cost(p.lastValue(r, v))})
 			}
 		case r.Completion(p.metric) == sweeps.CompletionDiverged:
-			s.Diverged, s.survivors = s.Diverged+1, true
+			s.Diverged, s.hasSurvivorBias = s.Diverged+1, true
 		case transient(r):
 			s.Missing++
 		case r.State == sweeps.TrialFailed:
@@ -147,53 +147,53 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 			s.failure = r.Error
 		case r.Stopped() && !p.allStopped:
 			s.Stopped++
-			s.survivors = true
+			s.hasSurvivorBias = true
 			stopped[s] = append(stopped[s], r)
 		default:
 			if r.Stopped() {
 				s.Stopped++
 			}
-			p.include(s, r, seeds)
+			p.addTrial(s, r, seeds)
 		}
 	}
 	for s, trials := range stopped {
 		for _, r := range trials {
-			if s.Count > 0 && s.evidence.ViolatedBy(sweeps.CompletionStopped, r.ConstraintCheck) {
-				s.violate(r)
+			if s.Count > 0 && s.feasibility.ViolatedBy(sweeps.CompletionStopped, r.ConstraintCheck) {
+				s.addViolation(r)
 			}
 		}
 	}
-	for _, s := range p.aheadWhenStopped(list, stopped) {
-		s.survivors, p.ahead = s.Diverged > 0, p.ahead+s.Stopped
+	for _, s := range p.stoppedButLeading(list, stopped) {
+		s.hasSurvivorBias, p.rankedStoppedCount = s.Diverged > 0, p.rankedStoppedCount+s.Stopped
 		for _, r := range stopped[s] {
-			p.include(s, r, seeds)
+			p.addTrial(s, r, seeds)
 		}
 	}
 	for s, trials := range stopped {
 		// Added seeds are not pruned, so a mean of them alone is unbiased.
-		onlyAdded := s.Count > 0 && s.added == s.Count && !slices.ContainsFunc(trials, func(r *results.Row) bool { return r.Origin.AddsSeed() })
+		onlyAdded := s.Count > 0 && s.addedSeedCount == s.Count && !slices.ContainsFunc(trials, func(r *results.Row) bool { return r.Origin.AddsSeed() })
 		if onlyAdded && s.Diverged == 0 {
-			s.survivors = false
+			s.hasSurvivorBias = false
 		}
 	}
 	for _, s := range list {
-		s.finish()
+		s.computeMeans()
 	}
-	p.order(list)
+	p.sortBestFirst(list)
 	if valued := withResult(list); len(valued) > 0 {
 		p.noise = fitNoise(valued, len(seeds))
-		if p.noise.blocks != nil {
-			p.order(list)
+		if p.noise.seedShifts != nil {
+			p.sortBestFirst(list)
 		}
 		p.applyCheck(list, rows, owners)
 	}
 	return list
 }
 
-// include adds a trial to the means of its configuration, if it has a result. seeds numbers the combinations of averaged parameters.
-func (p *partRanking) include(s *Configuration, r *results.Row, seeds map[string]int) {
-	v, ok := p.value(r)
-	if !ok || p.unpromoted(r) {
+// addTrial adds a trial to the means of its configuration, if it has a result. seeds numbers the combinations of averaged parameters.
+func (p *partRanking) addTrial(s *Configuration, r *results.Row, seeds map[string]int) {
+	v, ok := p.resultOf(r)
+	if !ok || p.isUnpromoted(r) {
 		return
 	}
 	seed := pointKey(r.Params, p.roles.average...)
@@ -203,15 +203,15 @@ func (p *partRanking) include(s *Configuration, r *results.Row, seeds map[string
 	s.values = append(s.values, v)
 	s.seeds = append(s.seeds, seeds[seed])
 	s.Count++
-	s.inMean = append(s.inMean, r.Index)
+	s.trialsInMean = append(s.trialsInMean, r.Index)
 	last := p.lastValue(r, v)
-	p.peaks, s.last = p.peaks || last != v, s.last+last
-	s.ranked = append(s.ranked, rankedTrial{r.Index, p.goal.Cost(v), p.goal.Cost(last)})
+	p.bestDiffersFromLast, s.lastMean = p.bestDiffersFromLast || last != v, s.lastMean+last
+	s.rankedTrials = append(s.rankedTrials, rankedTrial{r.Index, p.goal.Cost(v), p.goal.Cost(last)})
 	if r.Violation > 0 {
-		s.violate(r)
+		s.addViolation(r)
 	}
 	if r.Origin.AddsSeed() {
-		s.added++
+		s.addedSeedCount++
 	}
 	s.Time += r.Duration
 	for _, goal := range p.objectives {
@@ -221,23 +221,23 @@ func (p *partRanking) include(s *Configuration, r *results.Row, seeds map[string
 	}
 }
 
-// violate counts a trial that makes the configuration infeasible.
-func (s *Configuration) violate(r *results.Row) {
+// addViolation counts a trial that makes the configuration infeasible.
+func (s *Configuration) addViolation(r *results.Row) {
 	s.Over, s.violation = s.Over+1, max(s.violation, r.Violation)
 }
 
 // lastValue returns the last value of a trial with the given result.
 func (p *partRanking) lastValue(r *results.Row, result float64) float64 {
-	if last, has := r.Metrics[p.metric]; has && p.at == nil {
+	if last, has := r.Metrics[p.metric]; has && p.valuesAtStep == nil {
 		return last
 	}
 	return result
 }
 
-// aheadWhenStopped returns the feasible configurations whose stopped trials count, because even with these no complete configuration
+// stoppedButLeading returns the feasible configurations whose stopped trials count, because even with these no complete configuration
 // is as good. More training could only have improved their best values. A rule such as plateau often stops the best trial.
 // Under a stated rule, such as the mean of all folds, a partial result proves nothing.
-func (p *partRanking) aheadWhenStopped(list []*Configuration, stopped map[*Configuration][]*results.Row) (ahead []*Configuration) {
+func (p *partRanking) stoppedButLeading(list []*Configuration, stopped map[*Configuration][]*results.Row) (ahead []*Configuration) {
 	goals := p.objectives
 	if goals == nil {
 		goals = []sweeps.Objective{{Name: p.metric, Goal: p.goal}}
@@ -256,7 +256,7 @@ func (p *partRanking) aheadWhenStopped(list []*Configuration, stopped map[*Confi
 			values = slices.Clone(values)
 			for _, r := range more {
 				v, ok := r.Contends(o.Name)
-				if !ok || p.unpromoted(r) {
+				if !ok || p.isUnpromoted(r) {
 					v = math.NaN()
 				}
 				values = append(values, v)
@@ -273,7 +273,7 @@ func (p *partRanking) aheadWhenStopped(list []*Configuration, stopped map[*Confi
 	for _, s := range list {
 		switch {
 		case s.Count == 0 || s.Over > 0:
-		case s.survivors:
+		case s.hasSurvivorBias:
 			survivors = append(survivors, costs(s, nil))
 		default:
 			complete = append(complete, costs(s, nil))
@@ -296,8 +296,8 @@ func (p *partRanking) aheadWhenStopped(list []*Configuration, stopped map[*Confi
 	return ahead
 }
 
-// finish computes the means, once all trials are known.
-func (s *Configuration) finish() {
+// computeMeans computes the means, once all trials are known.
+func (s *Configuration) computeMeans() {
 	slices.Sort(s.Trials) // rows may be in any order
 	s.orderTrials()
 	mean, _, _ := results.Interval(s.values)
@@ -305,7 +305,7 @@ func (s *Configuration) finish() {
 	s.CI = NullFloat(math.NaN())
 	s.Behind = NullFloat(math.NaN())
 	s.BehindCI = NullFloat(math.NaN())
-	s.last /= float64(len(s.values))
+	s.lastMean /= float64(len(s.values))
 	s.Time /= time.Duration(max(s.Count, 1))
 	for name, values := range s.goals {
 		if s.Goals == nil {
@@ -318,20 +318,20 @@ func (s *Configuration) finish() {
 
 // orderTrials puts the best trial first.
 func (s *Configuration) orderTrials() {
-	slices.SortFunc(s.ranked, func(a, b rankedTrial) int { return cmp.Or(cmp.Compare(a.cost, b.cost), cmp.Compare(a.index, b.index)) })
-	if len(s.ranked) > 0 {
-		s.BestTrial = &s.ranked[0].index
+	slices.SortFunc(s.rankedTrials, func(a, b rankedTrial) int { return cmp.Or(cmp.Compare(a.cost, b.cost), cmp.Compare(a.index, b.index)) })
+	if len(s.rankedTrials) > 0 {
+		s.BestTrial = &s.rankedTrials[0].index
 	}
 }
 
 // addOtherTrials gives each trial that the means do not consider to its configuration. Such a seed may still have the best model.
 func (p *partRanking) addOtherTrials() {
-	if p.file.Settle == nil && p.roles.progress == nil {
+	if p.file.Settle == nil && p.roles.budgetParams == nil {
 		return
 	}
 	listed, byKey := make(map[int64]bool, len(p.rows)), make(map[string]*Configuration, len(p.configurations))
 	for _, s := range p.configurations {
-		byKey[p.roles.key(s.Params)] = s
+		byKey[p.roles.configurationKey(s.Params)] = s
 		for _, index := range s.Trials {
 			listed[index] = true
 		}
@@ -341,23 +341,23 @@ func (p *partRanking) addOtherTrials() {
 		if listed[r.Index] {
 			continue
 		}
-		s := byKey[p.roles.key(r.Params)]
+		s := byKey[p.roles.configurationKey(r.Params)]
 		if s == nil { // a filter has selected only added seeds of it
 			continue
 		}
 		s.OtherTrials = append(s.OtherTrials, r.Index)
 		slices.Sort(s.OtherTrials)
 		v, contends := r.Contends(p.metric)
-		isCompleteSeed := contends && !r.Stopped() && p.roles.progress == nil
-		if isCompleteSeed && s.Count > 0 && !slices.Contains(s.trials(), r.Index) {
-			s.ranked = append(s.ranked, rankedTrial{r.Index, p.goal.Cost(v), p.goal.Cost(p.lastValue(r, v))})
+		isCompleteSeed := contends && !r.Stopped() && p.roles.budgetParams == nil
+		if isCompleteSeed && s.Count > 0 && !slices.Contains(s.rankedIndices(), r.Index) {
+			s.rankedTrials = append(s.rankedTrials, rankedTrial{r.Index, p.goal.Cost(v), p.goal.Cost(p.lastValue(r, v))})
 			s.orderTrials()
 		}
 	}
 }
 
-// order puts the best configurations first. A mean that omits stopped or diverged seeds is too good, so it follows the complete ones.
-func (p *partRanking) order(list []*Configuration) {
+// sortBestFirst puts the best configurations first. A mean that omits stopped or diverged seeds is too good, so it follows the complete ones.
+func (p *partRanking) sortBestFirst(list []*Configuration) {
 	// Sorting keys with their position is several times as fast as a stable sort of pointers.
 	type key struct {
 		configuration   *Configuration
@@ -369,12 +369,12 @@ func (p *partRanking) order(list []*Configuration) {
 	for i, s := range list {
 		keys[i] = key{configuration: s, empty: 1 - min(s.Count, 1), first: int64(i)}
 		isRanked := s.Count > 0 && p.goal != ""
-		if isRanked && len(s.Trials) > 0 && s.parts == nil {
+		if isRanked && len(s.Trials) > 0 && s.members == nil {
 			keys[i].first = s.Trials[0]
 		}
 		if isRanked {
 			keys[i].violation, keys[i].cost = s.violation, p.goal.Cost(float64(s.Mean))
-			if isGroup := s.ranked == nil; s.survivors && !isGroup {
+			if isGroup := s.rankedTrials == nil; s.hasSurvivorBias && !isGroup {
 				keys[i].biased = 1
 			}
 		}
@@ -392,27 +392,27 @@ func (p *partRanking) compareMeans(a, b *Configuration) int {
 	return cmp.Or(cmp.Compare(a.violation, b.violation), cmp.Compare(p.goal.Cost(float64(a.Mean)), p.goal.Cost(float64(b.Mean))))
 }
 
-// compare computes the intervals of ranked configurations, and their gaps to the first one. The gaps are corrected for so many comparisons.
+// compareWithLeader computes the intervals of ranked configurations, and their gaps to the first one. The gaps are corrected for so many comparisons.
 // One for each gap ensures that the true best configuration is called worse in at most 5% of sweeps, and one for each pair that no
 // equal configuration is. pruned is the number of further configurations that early stopping eliminated.
-func compare(list []*Configuration, goal sweeps.Goal, comparisons, pruned int) {
+func compareWithLeader(list []*Configuration, goal sweeps.Goal, comparisons, pruned int) {
 	leader, candidates := list[0], 1+pruned
-	leader.leader, leader.Rival = true, false
+	leader.isLeader, leader.Rival = true, false
 	leader.Behind, leader.BehindCI = NullFloat(math.NaN()), NullFloat(math.NaN())
 	for _, s := range list[1:] {
 		s.Behind = NullFloat(goal.Cost(float64(s.Mean)) - goal.Cost(float64(leader.Mean)))
 		// A mean of survivors is too good. It can show that a configuration is worse, but not that it is better.
-		if !leader.survivors {
-			s.BehindCI = NullFloat(gap(s, leader).Half(comparisons))
+		if !leader.hasSurvivorBias {
+			s.BehindCI = NullFloat(meanDifference(s, leader).Half(comparisons))
 		}
 		s.Rival = !(s.Behind > s.BehindCI)
 		if s.Rival {
 			candidates++
 		}
-		s.CI = s.interval(1)
+		s.CI = s.intervalHalfWidth(1)
 	}
 	// The leader was selected for its mean (the winner's curse), so its interval must hold together with those of its rivals.
-	leader.CI = leader.interval(candidates)
+	leader.CI = leader.intervalHalfWidth(candidates)
 	markUndecided(list, comparisons)
 }
 
@@ -420,7 +420,7 @@ func compare(list []*Configuration, goal sweeps.Goal, comparisons, pruned int) {
 // worse even with twice the standard error of the leader.
 func markUndecided(list []*Configuration, comparisons int) {
 	leader := list[0]
-	far := math.Hypot(1, 2) * sum(term{leader, 1}).Half(comparisons)
+	far := math.Hypot(1, 2) * weightedSum(term{leader, 1}).Half(comparisons)
 	for _, s := range list[1:] {
 		if !s.Rival && s.Over == 0 {
 			far = min(far, float64(s.Behind))
@@ -431,15 +431,15 @@ func markUndecided(list []*Configuration, comparisons int) {
 	}
 }
 
-// interval returns half the width of the confidence interval of the mean, which is one of several.
-func (s *Configuration) interval(among int) NullFloat {
+// intervalHalfWidth returns half the width of the confidence interval of the mean, which is one of several.
+func (s *Configuration) intervalHalfWidth(among int) NullFloat {
 	switch {
-	case s.survivors:
+	case s.hasSurvivorBias:
 		return NullFloat(math.NaN())
-	case s.noise.identical() || (len(s.parts) > 0 && s.parts[0].noise.identical()):
+	case s.noise.hasIdenticalSeeds() || (len(s.members) > 0 && s.members[0].noise.hasIdenticalSeeds()):
 		return 0
 	}
-	return NullFloat(sum(term{s, 1}).Half(among))
+	return NullFloat(weightedSum(term{s, 1}).Half(among))
 }
 
 // withResult returns the configurations that have a mean.

@@ -17,7 +17,7 @@ func (c *Conclusion) Deciding() []*Configuration {
 	if c.Goal == "" || len(c.Tradeoffs) > 0 || c.Parts != nil {
 		return nil
 	}
-	return c.compared[:min(len(c.compared), maxConvergenceChecks)]
+	return c.feasible[:min(len(c.feasible), maxConvergenceChecks)]
 }
 
 // CheckConvergence adds a warning to the conclusion if a configuration would overtake the best one after training for twice as long.
@@ -27,38 +27,38 @@ func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
 	if len(list) < 2 {
 		return
 	}
-	left := func(s *Configuration) float64 {
-		var each []float64
+	remainingGain := func(s *Configuration) float64 {
+		var gains []float64
 		for _, index := range s.Trials {
 			if curve := curves[index]; len(curve) > 0 {
 				costs := make([]float64, len(curve))
 				for i, v := range curve {
 					costs[i] = c.Goal.Cost(v)
 				}
-				each = append(each, further(costs))
+				gains = append(gains, extrapolateImprovement(costs))
 			}
 		}
-		mean, _, _ := results.Interval(each)
+		mean, _, _ := results.Interval(gains)
 		return mean
 	}
-	best := left(list[0])
+	best := remainingGain(list[0])
 	for _, s := range list[1:] {
-		if left(s)-best > math.Abs(float64(s.Behind)) && !c.wasTrainedLonger(s) {
-			c.moving = append(c.moving, s)
+		if remainingGain(s)-best > math.Abs(float64(s.Behind)) && !c.wasTrainedLonger(s) {
+			c.mayOvertake = append(c.mayOvertake, s)
 		}
 	}
-	c.say()
+	c.composeText()
 }
 
 // wasTrainedLonger reports whether another configuration differs from s only by a longer training, whose result needs no extrapolation.
 func (c *Conclusion) wasTrainedLonger(s *Configuration) bool {
-	return slices.ContainsFunc(c.compared, func(other *Configuration) bool {
+	return slices.ContainsFunc(c.feasible, func(other *Configuration) bool {
 		longer := false
 		for _, name := range c.Names {
 			own, _ := s.Params.Get(name)
 			its, _ := other.Params.Get(name)
 			switch order := results.CompareValues(its, own); {
-			case order > 0 && c.isLength(name, s):
+			case order > 0 && c.isTrainingLength(name, s):
 				longer = true
 			case order != 0:
 				return false
@@ -68,26 +68,26 @@ func (c *Conclusion) wasTrainedLonger(s *Configuration) bool {
 	})
 }
 
-// isLength reports whether a parameter sets how long a configuration trains.
-func (c *Conclusion) isLength(name string, s *Configuration) bool {
+// isTrainingLength reports whether a parameter sets how long a configuration trains.
+func (c *Conclusion) isTrainingLength(name string, s *Configuration) bool {
 	return name == c.file.Continue || search.Lengths(s.Params)[name] > 0
 }
 
 // convergenceWarning says that the ranking may change. It is empty if no configuration may overtake the best one.
 func (c *Conclusion) convergenceWarning() string {
-	if len(c.moving) == 0 {
+	if len(c.mayOvertake) == 0 {
 		return ""
 	}
 	others := ""
-	if n := len(c.moving) - 1; n > 0 {
+	if n := len(c.mayOvertake) - 1; n > 0 {
 		others = fmt.Sprintf(" and %d others", n)
 	}
-	return fmt.Sprintf("Training has not converged. With %s%s, %s still improves at the last step, so the ranking may change.", c.name(c.moving[0]), others, c.namer.called(c.Metric))
+	return fmt.Sprintf("Training has not converged. With %s%s, %s still improves at the last step, so the ranking may change.", c.configurationLabel(c.mayOvertake[0]), others, c.namer.displayName(c.Metric))
 }
 
-// further estimates how much the cost would fall in as many steps again: from the means of the last three fifths of the curve, whose differences
+// extrapolateImprovement estimates how much the cost would fall in as many steps again: from the means of the last three fifths of the curve, whose differences
 // shrink by the same factor from fifth to fifth. It is 0 if the curve has leveled off, as far as its noise can tell.
-func further(costs []float64) float64 {
+func extrapolateImprovement(costs []float64) float64 {
 	const parts = 5
 	n := len(costs)
 	if n < parts {

@@ -9,8 +9,8 @@ import (
 	"swath/sweeps"
 )
 
-// failedTransiently returns a function like [sweeps.Trial.FailedTransiently] for rows. It matches each error message only once.
-func failedTransiently() func(*results.Row) bool {
+// newTransientFailureCheck returns a function like [sweeps.Trial.FailedTransiently] for rows. It matches each error message only once.
+func newTransientFailureCheck() func(*results.Row) bool {
 	known := map[string]bool{}
 	return func(r *results.Row) bool {
 		if r.State != sweeps.TrialFailed || r.Class != sweeps.ClassExit {
@@ -25,18 +25,18 @@ func failedTransiently() func(*results.Row) bool {
 	}
 }
 
-// redundant returns the trials that another trial with identical parameters stands for, so that they do not look like seeds. Those are
+// findRedundantTrials returns the trials that another trial with identical parameters stands for, so that they do not look like seeds. Those are
 // transient failures, and exact copies of a result. If any identical trials disagree, the script is not deterministic, so equal results
 // are measurements of their own. keys has the configuration of each row.
-func (p *partRanking) redundant(rows []results.Row, keys []string, transient func(*results.Row) bool) map[*results.Row]bool {
+func (p *partRanking) findRedundantTrials(rows []results.Row, keys []string, transient func(*results.Row) bool) map[*results.Row]bool {
 	found := map[*results.Row]bool{}
 	var copies []*results.Row
 	deterministic := true
-	for _, twins := range p.identicalTrials(rows, keys, slices.Concat(p.roles.average, p.roles.progress)) {
+	for _, twins := range p.identicalTrials(rows, keys, slices.Concat(p.roles.average, p.roles.budgetParams)) {
 		var first *results.Row
 		var result float64
 		for _, r := range twins {
-			v, ok := p.value(r)
+			v, ok := p.resultOf(r)
 			switch {
 			case transient(r):
 				found[r] = true
@@ -65,11 +65,11 @@ func (p *partRanking) redundant(rows []results.Row, keys []string, transient fun
 // copiedFolds returns the trials with added seeds if each has exactly the result of its fold's first trial, because the script ignores the
 // seed. The folds still differ, so the copies would pass for measurements, and narrow the intervals.
 func (p *partRanking) copiedFolds(rows []results.Row, keys []string) (copies []*results.Row) {
-	if p.averaged == nil || !slices.ContainsFunc(rows, func(r results.Row) bool { return r.Origin == sweeps.OriginRepeated }) {
+	if p.averagedParams == nil || !slices.ContainsFunc(rows, func(r results.Row) bool { return r.Origin == sweeps.OriginRepeated }) {
 		return nil
 	}
-	for _, seeds := range p.identicalTrials(rows, keys, p.roles.besidesSeed()) {
-		seeds = slices.DeleteFunc(seeds, func(r *results.Row) bool { _, ok := p.value(r); return !ok || r.Stopped() })
+	for _, seeds := range p.identicalTrials(rows, keys, p.roles.foldAndBudgetParams()) {
+		seeds = slices.DeleteFunc(seeds, func(r *results.Row) bool { _, ok := p.resultOf(r); return !ok || r.Stopped() })
 		for i, r := range seeds {
 			if !maps.Equal(r.Best, seeds[0].Best) || r.Metrics[p.metric] != seeds[0].Metrics[p.metric] || r.Violation != seeds[0].Violation {
 				return nil

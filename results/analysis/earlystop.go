@@ -20,28 +20,28 @@ type Saving struct {
 	Seconds float64 `json:"seconds"`
 }
 
-// halves reports whether the sweep trains most configurations only for a small budget.
-func (c *Conclusion) halves() bool {
-	return c.roles.progress != nil && c.file.Method != spec.PBT
+// usesSuccessiveHalving reports whether the sweep trains most configurations only for a small budget.
+func (c *Conclusion) usesSuccessiveHalving() bool {
+	return c.roles.budgetParams != nil && c.file.Method != spec.PBT
 }
 
-// estimateSaving returns nil if nothing was saved, or if no trial shows how long a full training is.
-func (c *Conclusion) estimateSaving() *Saving {
+// estimateSavings returns nil if nothing was saved, or if no trial shows how long a full training is.
+func (c *Conclusion) estimateSavings() *Saving {
 	var spent, full float64 // in steps or units of the budget
 	var elapsed time.Duration
 	finished := slices.DeleteFunc(slices.Clone(c.rows), func(r results.Row) bool { return r.State != sweeps.TrialFinished })
 	switch {
-	case c.halves():
+	case c.usesSuccessiveHalving():
 		for i := range finished { // a promoted trial may have started from scratch, so it counts in full
 			spent += c.roles.budget(&finished[i])
 		}
-		full = c.ranking.budget * float64(len(c.roles.latest(finished)))
+		full = c.ranking.budget * float64(len(c.roles.dropSupersededTrials(finished)))
 	case c.file.EarlyStop != nil && c.Stopped > 0:
 		// Of the complete trials, per unit of their length parameter. After an edit or an extension, only some trials may have one.
 		steps := map[string][]float64{}
 		for i := range finished {
 			if r := &finished[i]; !r.Stopped() && r.Reached > 0 {
-				name, length := lengthOf(r)
+				name, length := trainingLength(r)
 				steps[name] = append(steps[name], float64(r.Reached)/length)
 			}
 		}
@@ -54,7 +54,7 @@ func (c *Conclusion) estimateSaving() *Saving {
 			reached := float64(max(r.Reached, 1))
 			spent += reached
 			if r.Stopped() {
-				name, length := lengthOf(r)
+				name, length := trainingLength(r)
 				reached = max(reached, typical[name]*length)
 			}
 			full += reached
@@ -66,17 +66,17 @@ func (c *Conclusion) estimateSaving() *Saving {
 	// The time per step comes from the longest trials, of which startup is the smallest part.
 	units := 0.0
 	for i := range finished {
-		if r := &finished[i]; c.halves() && !c.Unpromoted(r) {
+		if r := &finished[i]; c.usesSuccessiveHalving() && !c.Unpromoted(r) {
 			elapsed, units = elapsed+r.Duration, units+c.ranking.budget
-		} else if !c.halves() && !r.Stopped() {
+		} else if !c.usesSuccessiveHalving() && !r.Stopped() {
 			elapsed, units = elapsed+r.Duration, units+float64(r.Reached)
 		}
 	}
 	return &Saving{Share: 1 - spent/full, Seconds: elapsed.Seconds() / max(units, 1) * (full - spent)}
 }
 
-// lengthOf returns a trial's length parameter, such as epochs, and its value; no name and 1 if it has none or several.
-func lengthOf(r *results.Row) (name string, length float64) {
+// trainingLength returns a trial's length parameter, such as epochs, and its value; no name and 1 if it has none or several.
+func trainingLength(r *results.Row) (name string, length float64) {
 	if lengths := search.Lengths(r.Params); len(lengths) == 1 {
 		for name, n := range lengths {
 			return name, float64(max(n, 1))
@@ -91,21 +91,21 @@ func (c *Conclusion) savingSentences() []string {
 	if s == nil || s.Share < 0.01 {
 		return nil
 	}
-	said := fmt.Sprintf("Early stopping saved about %.0f%% of the training", min(100*s.Share, 99))
-	if c.halves() {
-		said = fmt.Sprintf("Successive halving saved at least %.0f%% of the training", math.Floor(100*s.Share))
+	sentence := fmt.Sprintf("Early stopping saved about %.0f%% of the training", min(100*s.Share, 99))
+	if c.usesSuccessiveHalving() {
+		sentence = fmt.Sprintf("Successive halving saved at least %.0f%% of the training", math.Floor(100*s.Share))
 	}
 	switch {
 	case s.Seconds >= 2*3600:
-		said += fmt.Sprintf(" (%.0f hours of trial time)", s.Seconds/3600)
+		sentence += fmt.Sprintf(" (%.0f hours of trial time)", s.Seconds/3600)
 	case s.Seconds >= 120:
-		said += fmt.Sprintf(" (%.0f minutes of trial time)", s.Seconds/60)
+		sentence += fmt.Sprintf(" (%.0f minutes of trial time)", s.Seconds/60)
 	}
-	return []string{said + "."}
+	return []string{sentence + "."}
 }
 
-// ranked is a configuration's early value and, if it was trained to the end, its result. Smaller is better.
-type ranked struct {
+// earlyAndFinalCost is a configuration's early value and, if it was trained to the end, its result. Smaller is better.
+type earlyAndFinalCost struct {
 	trial        int64
 	early, final float64 // final is NaN if it is unknown
 }
@@ -123,18 +123,18 @@ func (c *Conclusion) checkStoppedRanks(values map[int64]float64) {
 	}
 	for _, part := range append(slices.Clip(c.Parts), c) {
 		if part.Parts == nil {
-			part.Misleading = misleading(part.earlyRanks(values), fmt.Sprint("step ", c.ranking.commonStep), fix)
+			part.Misleading = earlyRankWarning(part.earlyRanks(values), fmt.Sprint("step ", c.ranking.commonStep), fix)
 		}
-		if part.lead != "" {
-			part.say()
+		if part.leadSentence != "" {
+			part.composeText()
 		}
 	}
 }
 
 // earlyRanks returns the mean early value and the result of each configuration.
-func (c *Conclusion) earlyRanks(values map[int64]float64) (list []ranked) {
+func (c *Conclusion) earlyRanks(values map[int64]float64) (list []earlyAndFinalCost) {
 	for _, s := range c.Configurations {
-		r, n := ranked{trial: s.Trials[0], final: math.NaN()}, 0.0
+		r, n := earlyAndFinalCost{trial: s.Trials[0], final: math.NaN()}, 0.0
 		for _, index := range s.Trials {
 			if v, has := values[index]; has && isFinite(v) {
 				r.early, n = r.early+c.Goal.Cost(v), n+1
@@ -153,15 +153,15 @@ func (c *Conclusion) earlyRanks(values map[int64]float64) (list []ranked) {
 
 // checkBudgetRanks compares the results at the smallest budget of a multi-fidelity search with those at the largest.
 func (c *Conclusion) checkBudgetRanks() {
-	if !c.halves() || c.Goal == "" {
+	if !c.usesSuccessiveHalving() || c.Goal == "" {
 		return
 	}
 	smallest, _ := results.AsNumber(c.file.Budget.Rungs[0])
-	var list []ranked
-	for _, rows := range groupBy(c.rows, func(r results.Row) string { return c.roles.key(r.Params) }) {
-		line := ranked{early: math.NaN(), final: math.NaN()}
+	var list []earlyAndFinalCost
+	for _, rows := range groupBy(c.rows, func(r results.Row) string { return c.roles.configurationKey(r.Params) }) {
+		line := earlyAndFinalCost{early: math.NaN(), final: math.NaN()}
 		for i := range rows {
-			switch v, ok := c.ranking.value(&rows[i]); {
+			switch v, ok := c.ranking.resultOf(&rows[i]); {
 			case !ok:
 			case c.roles.budget(&rows[i]) == smallest:
 				line.early = c.Goal.Cost(v)
@@ -173,28 +173,28 @@ func (c *Conclusion) checkBudgetRanks() {
 			list = append(list, line)
 		}
 	}
-	fix := "raise the minimum of " + c.roles.progress[0]
+	fix := "raise the minimum of " + c.roles.budgetParams[0]
 	if c.file.Method == spec.ASHA && !c.file.Budget.Guard {
 		fix = "set `guard: true` in `budget`, or " + fix
 	}
-	c.Misleading = misleading(list, c.namer.called(c.roles.progress[0])+" "+results.FormatNumber(smallest), fix)
+	c.Misleading = earlyRankWarning(list, c.namer.displayName(c.roles.budgetParams[0])+" "+results.FormatNumber(smallest), fix)
 }
 
-// misleading returns a warning if early ranks do not predict final ranks: the winner was in the worse half early on, or the
+// earlyRankWarning returns a warning if early ranks do not predict final ranks: the winner was in the worse half early on, or the
 // complete configurations were mostly in the reverse order. The complete ones are a narrow selection, so a merely weak
 // correlation is normal.
-func misleading(list []ranked, when, fix string) string {
-	complete := slices.DeleteFunc(slices.Clone(list), func(r ranked) bool { return math.IsNaN(r.final) })
+func earlyRankWarning(list []earlyAndFinalCost, when, fix string) string {
+	complete := slices.DeleteFunc(slices.Clone(list), func(r earlyAndFinalCost) bool { return math.IsNaN(r.final) })
 	if len(complete) < 2 || len(list) < 5 {
 		return ""
 	}
-	slices.SortStableFunc(complete, func(a, b ranked) int { return cmp.Compare(a.final, b.final) })
+	slices.SortStableFunc(complete, func(a, b earlyAndFinalCost) int { return cmp.Compare(a.final, b.final) })
 	early := make([]float64, len(complete))
 	for i, r := range complete {
 		early[i] = r.early
 	}
 	winner, n := complete[0], float64(len(complete))
-	ahead := count(list, func(r ranked) bool { return r.early < winner.early })
+	ahead := count(list, func(r earlyAndFinalCost) bool { return r.early < winner.early })
 	chance := 1.64 * math.Sqrt(2*(2*n+5)/(9*n*(n-1))) // the one-sided 5% bound of Kendall's τ for unrelated ranks
 	overtook := winner.final < complete[len(complete)-1].final && winner.early > slices.Min(early)
 	if !overtook {
@@ -208,4 +208,4 @@ func misleading(list []ranked, when, fix string) string {
 		winner.trial, ahead+1, len(list), when, fix)
 }
 
-func (c *Conclusion) misleadingRanks() string { return c.Misleading }
+func (c *Conclusion) earlyRankNote() string { return c.Misleading }

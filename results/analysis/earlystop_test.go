@@ -103,13 +103,13 @@ func TestSummaryOfSuccessiveHalving(t *testing.T) {
 }
 
 func TestSavingIfOnlySomeTrialsHaveALength(t *testing.T) {
-	rows := []results.Row{tried(0.8, "x", int64(1)), tried(0.1, "x", int64(2)), tried(0.9, "x", int64(1), "epochs", int64(12)), tried(0.1, "x", int64(3), "epochs", int64(12))}
+	rows := []results.Row{finishedRow(0.8, "x", int64(1)), finishedRow(0.1, "x", int64(2)), finishedRow(0.9, "x", int64(1), "epochs", int64(12)), finishedRow(0.1, "x", int64(3), "epochs", int64(12))}
 	for i, reached := range []int64{6, 3, 12, 1} {
 		if rows[i].Reached = reached; i%2 == 1 {
 			rows[i].Class = sweeps.ClassStopped
 		}
 	}
-	saved := concluded(t, "method: grid\nearly_terminate: {type: median}\n", rows).Saved
+	saved := conclusionOf(t, "method: grid\nearly_terminate: {type: median}\n", rows).Saved
 	if want := 14.0 / 36; saved == nil || math.Abs(saved.Share-want) > 1e-9 {
 		t.Errorf("saved %+v, want a share of %g", saved, want)
 	}

@@ -35,12 +35,12 @@ type Effect struct {
 	For    string  `json:"for,omitempty"`
 	Levels []Level `json:"levels"`
 
-	same   bool   // all levels gave the same result
-	winner string // the level of the best configuration, if it contradicts the average
-	basis  string // what the interval is based on, unless that is repeated seeds
-	peaks  bool   // the last values of the trials do not show the difference
-	// violating counts the configurations of the level Better that violate a metric constraint, of so many.
-	violating, of int
+	allLevelsEqual   bool   // all levels gave the same result
+	winnerLevel      string // the level of the best configuration, if it contradicts the average
+	basis            string // what the interval is based on, unless that is repeated seeds
+	onlyInBestValues bool   // the last values of the trials do not show the difference
+	// infeasibleCount counts the configurations of the level Better that violate a metric constraint, of so many.
+	infeasibleCount, configurationCount int
 }
 
 // Level is a value of a parameter, or a range of numbers.
@@ -54,8 +54,8 @@ type Level struct {
 // maxCompared limits the configurations from which effects are estimated. More hardly change the result, and take seconds.
 const maxCompared = 20_000
 
-// inOrder returns configurations in the order in which they were tried. Of too many, it returns an evenly spaced sample.
-func inOrder(all []*Configuration) []*Configuration {
+// sampleInTrialOrder returns configurations in the order in which they were tried. Of too many, it returns an evenly spaced sample.
+func sampleInTrialOrder(all []*Configuration) []*Configuration {
 	all = slices.Clone(all)
 	slices.SortFunc(all, func(a, b *Configuration) int { return cmp.Compare(a.Trials[0], b.Trials[0]) })
 	list := make([]*Configuration, min(len(all), maxCompared))
@@ -65,21 +65,21 @@ func inOrder(all []*Configuration) []*Configuration {
 	return list
 }
 
-// effects estimates the effect of each parameter, the largest first, and lists the parameters about which the trials show nothing.
-func (c *Conclusion) effects(winner *Configuration) {
-	tried := inOrder(c.Configurations)
-	list := slices.DeleteFunc(slices.Clone(tried), func(s *Configuration) bool { return s.Count == 0 || s.survivors || c.usesDefaults(s) })
+// estimateEffects estimates the effect of each parameter, the largest first, and lists the parameters about which the trials show nothing.
+func (c *Conclusion) estimateEffects(winner *Configuration) {
+	tried := sampleInTrialOrder(c.Configurations)
+	list := slices.DeleteFunc(slices.Clone(tried), func(s *Configuration) bool { return s.Count == 0 || s.hasSurvivorBias || c.usesDefaults(s) })
 	var factors []*Factor
 	comparisons := 0
 	for _, name := range slices.Sorted(slices.Values(c.Names)) {
-		f := c.factor(name, list, false)
+		f := c.newFactor(name, list, false)
 		factors, comparisons = append(factors, f), comparisons+len(f.Labels)*(len(f.Labels)-1)/2
 	}
 	c.Adaptive = c.Adaptive || c.looksAdaptive(factors, tried)
 	for _, f := range factors {
 		e := Effect{Parameter: f.Name, Difference: NullFloat(math.NaN()), CI: NullFloat(math.NaN()), Levels: []Level{}}
 		for i, label := range f.Labels {
-			level := Level{Label: label, Best: f.best(i).Mean, Count: len(f.levels[i])}
+			level := Level{Label: label, Best: f.bestAtLevel(i).Mean, Count: len(f.levels[i])}
 			means := make([]float64, level.Count)
 			for j, s := range f.levels[i] {
 				means[j] = float64(s.Mean)
@@ -88,11 +88,11 @@ func (c *Conclusion) effects(winner *Configuration) {
 			e.Levels = append(e.Levels, level)
 		}
 		if c.Adaptive {
-			e.SettledOn, e.Settled, _ = c.narrowed(f.Name, tried)
+			e.SettledOn, e.Settled, _ = c.convergedRange(f.Name, tried)
 		} else {
-			c.estimate(&e, f, comparisons, winner)
+			c.estimateEffect(&e, f, comparisons, winner)
 		}
-		e.Sentence = c.told(&e)
+		e.Sentence = c.effectSentence(&e)
 		if e.Sentence == "" {
 			c.Unclear = append(c.Unclear, f.Name)
 		}
@@ -105,13 +105,13 @@ func (c *Conclusion) effects(winner *Configuration) {
 	})
 }
 
-// estimate finds the largest significant difference between two levels, and checks whether anything contradicts it.
-func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Configuration) {
+// estimateEffect finds the largest significant difference between two levels, and checks whether anything contradicts it.
+func (c *Conclusion) estimateEffect(e *Effect, f *Factor, comparisons int, winner *Configuration) {
 	var largest Estimate
 	better, worse := -1, -1
 	for a := range f.Labels {
 		for b := range a {
-			if d := f.Difference(a, b); d.significant(comparisons) && math.Abs(d.Value) > math.Abs(largest.Value) {
+			if d := f.Difference(a, b); d.isSignificant(comparisons) && math.Abs(d.Value) > math.Abs(largest.Value) {
 				largest = d
 				better = a
 				worse = b
@@ -125,12 +125,12 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Con
 	loses := func(a, b, among int) bool {
 		return c.ranking.noise.freedom > 0 && slices.ContainsFunc(f.pairs, func(row []*Configuration) bool {
 			x, y := row[a], row[b]
-			return x != nil && y != nil && c.Goal.Better(float64(y.Mean), float64(x.Mean)) && gap(x, y).significant(among*len(f.pairs))
+			return x != nil && y != nil && c.Goal.Better(float64(y.Mean), float64(x.Mean)) && meanDifference(x, y).isSignificant(among*len(f.pairs))
 		})
 	}
 	orderReverses := func(a, b int) bool { return loses(a, b, comparisons) && loses(b, a, 1) }
 	if better < 0 {
-		e.same = f.Paired() && !slices.ContainsFunc(f.pairs, func(row []*Configuration) bool {
+		e.allLevelsEqual = f.Paired() && !slices.ContainsFunc(f.pairs, func(row []*Configuration) bool {
 			row = slices.DeleteFunc(slices.Clone(row), func(s *Configuration) bool { return s == nil })
 			return slices.ContainsFunc(row, func(s *Configuration) bool { return s.Mean != row[0].Mean })
 		})
@@ -144,64 +144,64 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Con
 	e.Better, e.Worse = f.Labels[better], f.Labels[worse]
 	e.Difference, e.CI = NullFloat(math.Abs(largest.Value)), NullFloat(largest.Half(comparisons))
 	e.Pairs, e.Interacts = len(f.Pairs(better, worse)), loses(better, worse, 1)
-	e.peaks = largest.onlyAtBest()
-	e.violating, e.of = count(f.levels[better], func(s *Configuration) bool { return s.Over > 0 }), len(f.levels[better])
+	e.onlyInBestValues = largest.isOnlyInBestValues()
+	e.infeasibleCount, e.configurationCount = count(f.levels[better], func(s *Configuration) bool { return s.Over > 0 }), len(f.levels[better])
 	if largest.Unit != "trial" {
 		e.basis = fmt.Sprintf("%d %ss", largest.N, largest.Unit)
 	}
 	v, _ := winner.Params.Get(f.Name)
 	if level := f.Level(v); level >= 0 && level != better && winner.Over == 0 {
 		tuned, candidates := f.Tuned(level, better)
-		ahead := tuned.B.Over == 0 && c.Goal.Cost(tuned.Value) < 0 && tuned.significant(candidates)
+		ahead := tuned.B.Over == 0 && c.Goal.Cost(tuned.Value) < 0 && tuned.isSignificant(candidates)
 		e.Interacts = e.Interacts || ahead
-		if ahead || (level == worse && e.violating == 0) {
-			e.winner = labelOf(v)
+		if ahead || (level == worse && e.infeasibleCount == 0) {
+			e.winnerLevel = labelOf(v)
 		}
 	}
 }
 
-// told returns the sentence for an effect, or "" if the trials show nothing.
-func (c *Conclusion) told(e *Effect) string {
-	said, better := c.namer.called(e.Parameter), "better"
+// effectSentence returns the sentence for an effect, or "" if the trials show nothing.
+func (c *Conclusion) effectSentence(e *Effect) string {
+	sentence, better := c.namer.displayName(e.Parameter), "better"
 	if e.For != "" {
-		said += " for " + c.Label
+		sentence += " for " + c.Label
 	}
 	if len(c.Goals) > 0 { // what is better for one objective may be worse for another
-		better += " in " + c.namer.called(c.Metric)
+		better += " in " + c.namer.displayName(c.Metric)
 	}
 	switch {
-	case e.same:
-		said += ": all values gave the same " + c.namer.called(c.Metric)
+	case e.allLevelsEqual:
+		sentence += ": all values gave the same " + c.namer.displayName(c.Metric)
 	case e.Better != "" && c.IdenticalSeeds && e.basis == "":
-		said += fmt.Sprintf(": %s is %s %s than %s", e.Better, results.FormatNumber(float64(e.Difference)), better, e.Worse)
+		sentence += fmt.Sprintf(": %s is %s %s than %s", e.Better, results.FormatNumber(float64(e.Difference)), better, e.Worse)
 	case e.Better != "":
-		said += fmt.Sprintf(": %s is %s %s than %s", e.Better, PlusMinus(float64(e.Difference), float64(e.CI)), better, e.Worse)
+		sentence += fmt.Sprintf(": %s is %s %s than %s", e.Better, PlusMinus(float64(e.Difference), float64(e.CI)), better, e.Worse)
 	case e.Interacts:
-		said += ": which value is " + better + " depends on the other parameters"
+		sentence += ": which value is " + better + " depends on the other parameters"
 	default:
 		return ""
 	}
 	if e.basis != "" {
-		said += " (across " + e.basis + ")"
+		sentence += " (across " + e.basis + ")"
 	}
 	if e.Step > 0 {
-		said += fmt.Sprintf(" at step %d, which shows only early progress", e.Step)
+		sentence += fmt.Sprintf(" at step %d, which shows only early progress", e.Step)
 	}
 	switch {
-	case e.winner != "" && e.Interacts:
-		said += " on average, but the parameters interact, and the best configuration has " + e.winner
-	case e.winner != "":
-		said += " on average, but the best configuration has " + e.winner + ", so the parameters may interact"
+	case e.winnerLevel != "" && e.Interacts:
+		sentence += " on average, but the parameters interact, and the best configuration has " + e.winnerLevel
+	case e.winnerLevel != "":
+		sentence += " on average, but the best configuration has " + e.winnerLevel + ", so the parameters may interact"
 	case e.Better != "" && e.Interacts:
-		said += " on average, but the parameters interact, and it is worse in some configurations"
+		sentence += " on average, but the parameters interact, and it is worse in some configurations"
 	}
-	if e.violating > 0 {
-		said += fmt.Sprintf("; with %s, the constraint %s is violated in %d of %s", e.Better, c.constraints, e.violating, plural.Count(e.of, "configuration"))
+	if e.infeasibleCount > 0 {
+		sentence += fmt.Sprintf("; with %s, the constraint %s is violated in %d of %s", e.Better, c.constraints, e.infeasibleCount, plural.Count(e.configurationCount, "configuration"))
 	}
-	if e.peaks {
-		said += "; this holds for best values, but not for last values"
+	if e.onlyInBestValues {
+		sentence += "; this holds for best values, but not for last values"
 	}
-	return said
+	return sentence
 }
 
 // Told returns the sentences about effects, and one for the parameters about which the trials show nothing.

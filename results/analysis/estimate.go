@@ -13,9 +13,9 @@ type Estimate struct {
 	N     int    // the number of observations; 0 if nothing was measured
 	Unit  string // what N counts: "trial", "pair" or "configuration"
 
-	variance, freedom float64 // of Value; freedom is 0 if the error is unknown
-	shared            float64 // the half-width that is due to seeds that shift all configurations alike; 0 for a difference
-	last              float64 // Value, computed from the last values of the trials instead of their best values
+	variance, freedom  float64 // of Value; freedom is 0 if the error is unknown
+	seedShiftHalfWidth float64 // the half-width that is due to seeds that shift all configurations alike; 0 for a difference
+	lastValue          float64 // Value, computed from the last values of the trials instead of their best values
 }
 
 // Half returns half the width of the 95% confidence interval, or NaN if the error is unknown. If the estimate is one of several, or was
@@ -26,14 +26,14 @@ func (e Estimate) Half(intervals int) float64 {
 	}
 	// Whole degrees of freedom are slightly conservative, and let many configurations share a cached quantile.
 	freedom := max(math.Floor(e.freedom+1e-9), 1)
-	return math.Hypot(results.CriticalT(freedom, intervals)*math.Sqrt(e.variance), e.shared)
+	return math.Hypot(results.CriticalT(freedom, intervals)*math.Sqrt(e.variance), e.seedShiftHalfWidth)
 }
 
-// significant reports whether the interval excludes zero.
-func (e Estimate) significant(intervals int) bool { return math.Abs(e.Value) > e.Half(intervals) }
+// isSignificant reports whether the interval excludes zero.
+func (e Estimate) isSignificant(intervals int) bool { return math.Abs(e.Value) > e.Half(intervals) }
 
-// onlyAtBest reports whether less than half of a difference remains if the last values of the trials count instead of their best values.
-func (e Estimate) onlyAtBest() bool { return e.last/e.Value < 0.5 }
+// isOnlyInBestValues reports whether less than half of a difference remains if the last values of the trials count instead of their best values.
+func (e Estimate) isOnlyInBestValues() bool { return e.lastValue/e.Value < 0.5 }
 
 // MeanOf estimates the mean of independent observations.
 func MeanOf(sample []float64, unit string) Estimate { return sampleMean(sample, unit, 0) }
@@ -47,7 +47,7 @@ func sampleMean(sample []float64, unit string, floor float64) Estimate {
 
 // plus adds an independent estimate. The degrees of freedom follow the Welch-Satterthwaite equation.
 func (e Estimate) plus(o Estimate) Estimate {
-	out := Estimate{Value: e.Value + o.Value, N: e.N + o.N, Unit: e.Unit, variance: e.variance + o.variance, shared: e.shared + o.shared, last: e.last + o.last}
+	out := Estimate{Value: e.Value + o.Value, N: e.N + o.N, Unit: e.Unit, variance: e.variance + o.variance, seedShiftHalfWidth: e.seedShiftHalfWidth + o.seedShiftHalfWidth, lastValue: e.lastValue + o.lastValue}
 	if e.freedom > 0 && o.freedom > 0 {
 		out.freedom = out.variance * out.variance / (e.variance*e.variance/e.freedom + o.variance*o.variance/o.freedom)
 	}
@@ -60,23 +60,23 @@ type term struct {
 	weight float64
 }
 
-// gap estimates the difference between the means of two configurations or groups.
-func gap(a, b *Configuration) Estimate { return sum(term{a, 1}, term{b, -1}) }
+// meanDifference estimates the difference between the means of two configurations or groups.
+func meanDifference(a, b *Configuration) Estimate { return weightedSum(term{a, 1}, term{b, -1}) }
 
-// sum estimates a weighted sum of means. The configurations are fixed, and only their seeds are random.
-func sum(terms ...term) (total Estimate) {
-	if len(terms) > 0 && !slices.ContainsFunc(terms, func(t term) bool { return t.parts != nil || t.noise != terms[0].noise }) {
-		return terms[0].noise.sum(terms)
+// weightedSum estimates a weighted sum of means. The configurations are fixed, and only their seeds are random.
+func weightedSum(terms ...term) (total Estimate) {
+	if len(terms) > 0 && !slices.ContainsFunc(terms, func(t term) bool { return t.members != nil || t.noise != terms[0].noise }) {
+		return terms[0].noise.weightedSum(terms)
 	}
 	for i := 0; i < len(terms); i++ { // a group stands for its configurations
-		for _, part := range terms[i].parts {
-			terms = append(terms, term{part, terms[i].weight / float64(len(terms[i].parts))})
+		for _, part := range terms[i].members {
+			terms = append(terms, term{part, terms[i].weight / float64(len(terms[i].members))})
 		}
 	}
-	terms = slices.DeleteFunc(terms, func(t term) bool { return t.parts != nil })
+	terms = slices.DeleteFunc(terms, func(t term) bool { return t.members != nil })
 	for first := true; len(terms) > 0; first = false { // each dataset has its own noise
 		n := terms[0].noise
-		if e := n.sum(terms); first {
+		if e := n.weightedSum(terms); first {
 			total = e
 		} else {
 			total = total.plus(e)
@@ -86,18 +86,18 @@ func sum(terms ...term) (total Estimate) {
 	return total
 }
 
-// sum estimates the sum of the terms that have this noise.
-func (n *noise) sum(terms []term) Estimate {
+// weightedSum estimates the sum of the terms that have this noise.
+func (n *noiseModel) weightedSum(terms []term) Estimate {
 	e := Estimate{Unit: "trial", freedom: n.freedom}
 	var weights, leverage, welch float64
 	for _, t := range terms {
 		if t.noise != n {
 			continue
 		}
-		variance, freedom := n.of(t.Configuration)
+		variance, freedom := n.varianceOf(t.Configuration)
 		share := t.weight * t.weight / float64(len(t.values))
 		e.Value = e.Value + t.weight*float64(t.Mean)
-		e.last = e.last + t.weight*t.last
+		e.lastValue = e.lastValue + t.weight*t.lastMean
 		e.N = e.N + t.Count
 		e.variance, welch = e.variance+share*variance, welch+share*variance*share*variance/freedom
 		weights, leverage = weights+t.weight, leverage+share
@@ -105,9 +105,9 @@ func (n *noise) sum(terms []term) Estimate {
 	if n.moderated {
 		e.freedom = min(n.freedom, e.variance*e.variance/welch)
 	}
-	if b := n.blocks; b != nil {
+	if b := n.seedShifts; b != nil {
 		e.variance *= 1 + b.leverage(n, terms)/leverage
-		e.shared = math.Abs(weights) * b.half
+		e.seedShiftHalfWidth = math.Abs(weights) * b.halfWidth
 	}
 	return e
 }

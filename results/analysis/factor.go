@@ -19,10 +19,10 @@ type Factor struct {
 	levels [][]*Configuration // the configurations of each level
 	// pairs has the configurations that agree in all other parameters, by level, with nil for a missing one.
 	// It is nil if too few configurations have such a partner.
-	pairs  [][]*Configuration
-	c      *Conclusion
-	tuned  []*Conclusion // the part of each level, if the levels are compared by their tuned results
-	byLast bool          // the last values of the tuned configurations count
+	pairs      [][]*Configuration
+	conclusion *Conclusion
+	tunedParts []*Conclusion // the part of each level, if the levels are compared by their tuned results
+	byLast     bool          // the last values of the tuned configurations count
 }
 
 // maxPairedLevels is the maximum number of distinct values of a parameter for which configurations are compared in pairs.
@@ -31,11 +31,11 @@ const maxPairedLevels = 64
 // Factor returns the levels of a parameter among the configurations with a result. With exact, values are never joined into ranges.
 // derived names parameters that follow from the others, in case the sweep's file does not say so, as after an import.
 func (c *Conclusion) Factor(name string, exact bool, derived ...string) *Factor {
-	return c.factor(name, withResult(c.Configurations), exact, derived...)
+	return c.newFactor(name, withResult(c.Configurations), exact, derived...)
 }
 
-func (c *Conclusion) factor(name string, list []*Configuration, exact bool, derived ...string) *Factor {
-	f := &Factor{Name: name, c: c}
+func (c *Conclusion) newFactor(name string, list []*Configuration, exact bool, derived ...string) *Factor {
+	f := &Factor{Name: name, conclusion: c}
 	values := make([]any, len(list))
 	for i, s := range list {
 		values[i], _ = s.Params.Get(name)
@@ -43,14 +43,14 @@ func (c *Conclusion) factor(name string, list []*Configuration, exact bool, deri
 	sorted := slices.SortedFunc(slices.Values(values), results.CompareValues)
 	f.Low = slices.CompactFunc(slices.Clone(sorted), func(a, b any) bool { return results.CompareValues(a, b) == 0 })
 	f.high = f.Low
-	if len(f.Low) <= max(few, min(maxPairedLevels, len(list)/2)) {
-		f.pair(list, values, c.independent(list, derived))
+	if len(f.Low) <= max(maxGridValues, min(maxPairedLevels, len(list)/2)) {
+		f.findPairs(list, values, c.independentParams(list, derived))
 	}
-	if f.pairs == nil && len(f.Low) > few && !exact {
-		f.join(sorted)
+	if f.pairs == nil && len(f.Low) > maxGridValues && !exact {
+		f.binIntoRanges(sorted)
 	}
 	for i, low := range f.Low {
-		label := labelOf(c.namer.shortened(low))
+		label := labelOf(c.namer.shortenValue(low))
 		if results.CompareValues(low, f.high[i]) != 0 { // the borders are arbitrary, so three digits are enough
 			label = rangeLabel(low, f.high[i])
 		}
@@ -77,9 +77,9 @@ func (f *Factor) Level(v any) int {
 // Paired reports whether the levels are compared on configurations that agree in all other parameters.
 func (f *Factor) Paired() bool { return f.pairs != nil }
 
-// independent returns the varying parameters without the derived ones. If some configurations differ only in those, they are not derived
+// independentParams returns the varying parameters without the derived ones. If some configurations differ only in those, they are not derived
 // in this sweep, and it returns all.
-func (c *Conclusion) independent(list []*Configuration, derived []string) []string {
+func (c *Conclusion) independentParams(list []*Configuration, derived []string) []string {
 	names := slices.DeleteFunc(slices.Clone(c.Names), func(name string) bool { return slices.Contains(derived, name) })
 	if len(names) < len(c.Names) && len(groupBy(list, func(s *Configuration) string { return pointKey(s.Params, names...) })) < len(list) {
 		return c.Names
@@ -87,9 +87,9 @@ func (c *Conclusion) independent(list []*Configuration, derived []string) []stri
 	return names
 }
 
-// pair finds the configurations that differ only in this parameter, among those in names. Outside a grid, half of all configurations must
+// findPairs finds the configurations that differ only in this parameter, among those in names. Outside a grid, half of all configurations must
 // have a partner.
-func (f *Factor) pair(list []*Configuration, values []any, names []string) {
+func (f *Factor) findPairs(list []*Configuration, values []any, names []string) {
 	others := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == f.Name || strings.HasPrefix(name, f.Name+".") })
 	indices := make([]int, len(list))
 	for i := range indices {
@@ -106,20 +106,20 @@ func (f *Factor) pair(list []*Configuration, values []any, names []string) {
 		}
 		f.pairs, partners = append(f.pairs, row), partners+len(same)
 	}
-	if 2*partners < len(list) && !f.c.grid {
+	if 2*partners < len(list) && !f.conclusion.isGrid {
 		f.pairs = nil
 	}
 }
 
-// join replaces many numbers by three ranges with about the same number of configurations. sorted has the values of all configurations.
+// binIntoRanges replaces many numbers by three ranges with about the same number of configurations. sorted has the values of all configurations.
 // A few other values, such as null, keep their own levels. Many strings have no order that could join them, and get no levels.
-func (f *Factor) join(sorted []any) {
+func (f *Factor) binIntoRanges(sorted []any) {
 	const parts = 3
 	isOther := func(v any) bool { _, ok := results.AsNumber(v); return !ok }
 	numbers, distinct := slices.DeleteFunc(sorted, isOther), f.Low
 	others := count(distinct, isOther)
 	f.Low, f.high = nil, nil
-	if isOther(distinct[0]) || others > few {
+	if isOther(distinct[0]) || others > maxGridValues {
 		return
 	}
 	from := 0
@@ -143,15 +143,15 @@ func (f *Factor) Difference(a, b int) Estimate {
 	if f.IsTuned() {
 		return f.tunedDifference(a, b)
 	}
-	n := f.c.ranking.noise
+	n := f.conclusion.ranking.noise
 	if f.pairs == nil { // Welch's test, in which a configuration counts once
 		side := func(list []*Configuration, sign float64) Estimate {
 			means, last := make([]float64, len(list)), 0.0
 			for i, s := range list {
-				means[i], last = sign*float64(s.Mean), last+sign*s.last/float64(len(list))
+				means[i], last = sign*float64(s.Mean), last+sign*s.lastMean/float64(len(list))
 			}
-			e := sampleMean(means, "configuration", n.floor)
-			e.last = last
+			e := sampleMean(means, "configuration", n.minVariance)
+			e.lastValue = last
 			return e
 		}
 		return side(f.levels[a], 1).plus(side(f.levels[b], -1))
@@ -166,18 +166,18 @@ func (f *Factor) Difference(a, b int) Estimate {
 	for i := range terms {
 		terms[i].weight /= float64(len(each))
 	}
-	e := sum(terms...)
-	if len(each) > 0 && !f.bySeeds(len(each)-1) {
-		last := e.last
-		e = sampleMean(each, "pair", 2*n.floor)
-		e.last = last
+	e := weightedSum(terms...)
+	if len(each) > 0 && !f.usesSeedNoise(len(each)-1) {
+		last := e.lastValue
+		e = sampleMean(each, "pair", 2*n.minVariance)
+		e.lastValue = last
 	}
 	return e
 }
 
-// bySeeds reports whether repeated seeds tell more about the noise than the scatter of configurations, which has so many degrees of freedom.
-func (f *Factor) bySeeds(freedom int) bool {
-	return f.c.ranking.noise.freedom >= float64(max(freedom, 1))
+// usesSeedNoise reports whether repeated seeds tell more about the noise than the scatter of configurations, which has so many degrees of freedom.
+func (f *Factor) usesSeedNoise(freedom int) bool {
+	return f.conclusion.ranking.noise.freedom >= float64(max(freedom, 1))
 }
 
 // Pair is the difference between two configurations that differ in one parameter.
@@ -190,7 +190,7 @@ type Pair struct {
 func (f *Factor) Pairs(a, b int) (list []Pair) {
 	for _, row := range f.pairs {
 		if row[a] != nil && row[b] != nil {
-			list = append(list, Pair{gap(row[a], row[b]), row[a], row[b]})
+			list = append(list, Pair{meanDifference(row[a], row[b]), row[a], row[b]})
 		}
 	}
 	return list
@@ -199,13 +199,13 @@ func (f *Factor) Pairs(a, b int) (list []Pair) {
 // Tuned returns the difference between levels a and b if the other parameters are tuned for each. candidates is the number of
 // configurations from which the two were selected.
 func (f *Factor) Tuned(a, b int) (p Pair, candidates int) {
-	x, y := f.best(a), f.best(b)
-	return Pair{gap(x, y), x, y}, len(f.levels[a]) + len(f.levels[b]) - 1
+	x, y := f.bestAtLevel(a), f.bestAtLevel(b)
+	return Pair{meanDifference(x, y), x, y}, len(f.levels[a]) + len(f.levels[b]) - 1
 }
 
-// best returns the best configuration of a level.
-func (f *Factor) best(level int) *Configuration {
-	return slices.MinFunc(f.levels[level], f.c.ranking.compareMeans)
+// bestAtLevel returns the best configuration of a level.
+func (f *Factor) bestAtLevel(level int) *Configuration {
+	return slices.MinFunc(f.levels[level], f.conclusion.ranking.compareMeans)
 }
 
 // Slope estimates how the objective changes from the first level to the last, by linear regression on the index of the level.
@@ -240,14 +240,14 @@ func (f *Factor) Slope() Estimate {
 		xx, xy, yy = xx+t.weight*t.weight, xy+t.weight*centered[i], yy+centered[i]*centered[i]
 	}
 	steps, freedom := float64(len(f.Low)-1), len(terms)-len(rows)-1
-	if f.pairs == nil || !f.bySeeds(freedom) {
-		variance := math.Max((yy-xy*xy/xx)/float64(freedom), f.c.ranking.noise.floor)
+	if f.pairs == nil || !f.usesSeedNoise(freedom) {
+		variance := math.Max((yy-xy*xy/xx)/float64(freedom), f.conclusion.ranking.noise.minVariance)
 		return Estimate{Value: steps * xy / xx, N: len(terms), Unit: "configuration", variance: steps * steps * variance / xx, freedom: float64(freedom)}
 	}
 	for i := range terms {
 		terms[i].weight *= steps / xx
 	}
-	return sum(terms...)
+	return weightedSum(terms...)
 }
 
 // labelOf formats a value for a sentence. Configurations without the parameter count as having null.
@@ -258,7 +258,7 @@ func labelOf(v any) string {
 	if _, is := v.(float64); is {
 		return sweeps.ValueText(v)
 	}
-	return brief(v)
+	return formatValue(v)
 }
 
 // rangeLabel formats a range of numbers with three digits.

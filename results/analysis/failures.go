@@ -12,8 +12,8 @@ import (
 	"swath/sweeps"
 )
 
-// failurePatterns names the parameter values that separate the configurations with an error from those that finished.
-func (c *Conclusion) failurePatterns() string {
+// failurePatternsNote names the parameter values that separate the configurations with an error from those that finished.
+func (c *Conclusion) failurePatternsNote() string {
 	if c.Parts != nil {
 		return "" // each part has its own note
 	}
@@ -25,25 +25,25 @@ func (c *Conclusion) failurePatterns() string {
 	var finished, failed, diverged []*Configuration
 	for _, s := range c.Configurations {
 		switch {
-		case s.Failed == s.runs():
+		case s.Failed == s.distinctTrialCount():
 			failed = append(failed, s)
-		case s.Diverged == s.runs():
+		case s.Diverged == s.distinctTrialCount():
 			diverged = append(diverged, s)
 		case slices.ContainsFunc(slices.Concat(s.Trials, s.OtherTrials), func(trial int64) bool { return hasFinished[trial] }):
 			finished = append(finished, s)
 		}
 	}
-	var said []string
+	var sentences []string
 	byError := groupBy(failed, func(s *Configuration) string { return results.ErrorKind(s.failure) })
 	for _, group := range byError {
 		if pattern := c.failurePattern(group, slices.Concat(finished, diverged), 0.05/float64(len(byError))); pattern != "" {
-			said = append(said, fmt.Sprintf("%d failed configurations have %s, and no finished one does.", len(group), pattern))
+			sentences = append(sentences, fmt.Sprintf("%d failed configurations have %s, and no finished one does.", len(group), pattern))
 		}
 	}
 	if pattern := c.failurePattern(diverged, finished, 0.05); pattern != "" {
-		said = append(said, fmt.Sprintf("%d diverged configurations have %s, and none with a result does.", len(diverged), pattern))
+		sentences = append(sentences, fmt.Sprintf("%d diverged configurations have %s, and none with a result does.", len(diverged), pattern))
 	}
-	return strings.Join(said, " ")
+	return strings.Join(sentences, " ")
 }
 
 // failurePattern returns conditions that all failed configurations meet and no finished one does, if that is significant at the level.
@@ -93,7 +93,7 @@ func (c *Conclusion) sharedConditions(list []*Configuration) (values, thresholds
 		value := func(s *Configuration) any { v, _ := s.Params.Get(name); return v }
 		compare := func(a, b *Configuration) int { return results.CompareValues(value(a), value(b)) }
 		condition := func(operator string, limit *Configuration, orders ...int) paramCondition {
-			text := strings.Replace(c.namer.describe(limit.Params, []string{name}, nil), "=", operator, 1)
+			text := strings.Replace(c.namer.formatParams(limit.Params, []string{name}, nil), "=", operator, 1)
 			return paramCondition{text, func(s *Configuration) bool { return value(s) == nil || !slices.Contains(orders, compare(s, limit)) }}
 		}
 		isNumber := func(s *Configuration) bool { _, is := results.AsNumber(value(s)); return is }

@@ -22,7 +22,7 @@ func TestFailurePatterns(t *testing.T) {
 		var rows []results.Row
 		for i := range int64(4 * 3 * 6 * 5) {
 			a, b, c, seed := i%4, i/4%3, i/12%6, i/72
-			row := tried(float64(i), "a", a, "b", b, "c", c, "seed", seed)
+			row := finishedRow(float64(i), "a", a, "b", b, "c", c, "seed", seed)
 			if test.fails(a, b, c, seed) {
 				row = results.Row{Params: row.Params, State: sweeps.TrialFailed, Error: "out of memory"}
 			} else if a+b+c == 0 { // another error must not hide the pattern
@@ -30,7 +30,7 @@ func TestFailurePatterns(t *testing.T) {
 			}
 			rows = append(rows, row)
 		}
-		if got := concluded(t, "method: grid\n", rows).failurePatterns(); got != test.want {
+		if got := conclusionOf(t, "method: grid\n", rows).failurePatternsNote(); got != test.want {
 			t.Errorf("%s: the note is %q, want %q", name, got, test.want)
 		}
 	}
@@ -39,20 +39,20 @@ func TestFailurePatterns(t *testing.T) {
 func TestPatternsOfTrialsWithoutAResult(t *testing.T) {
 	var diverging, failing []results.Row
 	for i := range int64(40) {
-		row := tried(float64(i), "a", i%4, "b", i/4)
+		row := finishedRow(float64(i), "a", i%4, "b", i/4)
 		diverged, failed := row, row
 		if i%4 == 3 {
-			diverged = tried(math.NaN(), "a", i%4, "b", i/4)
+			diverged = finishedRow(math.NaN(), "a", i%4, "b", i/4)
 			failed = results.Row{Params: row.Params, State: sweeps.TrialFailed, Error: "out of memory"}
 		}
 		diverging, failing = append(diverging, diverged), append(failing, failed)
 	}
 	const want = "10 diverged configurations have a=3, and none with a result does."
-	if got := concluded(t, "method: grid\n", diverging).failurePatterns(); got != want {
+	if got := conclusionOf(t, "method: grid\n", diverging).failurePatternsNote(); got != want {
 		t.Errorf("the note is %q, want %q", got, want)
 	}
 	failing[19].State, failing[19].Error = sweeps.TrialFinished, ""
-	if got := concluded(t, "method: grid\n", failing).failurePatterns(); got != "" {
+	if got := conclusionOf(t, "method: grid\n", failing).failurePatternsNote(); got != "" {
 		t.Errorf("a trial with a=3 finished without a value, but the note is %q", got)
 	}
 }
@@ -61,9 +61,9 @@ func TestTwoValuesAreNoRangeToWiden(t *testing.T) {
 	var rows []results.Row
 	for i := range int64(30) {
 		x := float64(i) / 30
-		rows = append(rows, tried(float64(-(i%2))+(x-0.5)*(x-0.5), "flag", 1+i%2, "x", x))
+		rows = append(rows, finishedRow(float64(-(i%2))+(x-0.5)*(x-0.5), "flag", 1+i%2, "x", x))
 	}
-	for _, e := range concluded(t, "method: random\nrun_cap: 30\n", rows).findEdges() {
+	for _, e := range conclusionOf(t, "method: random\nrun_cap: 30\n", rows).findRangeEdges() {
 		if e.name == "flag" {
 			t.Errorf("the advice is to widen %+v", e)
 		}

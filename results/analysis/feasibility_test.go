@@ -92,7 +92,7 @@ func TestAStoppedSeedCanMakeItsConfigurationInfeasible(t *testing.T) {
 				added.Origin.Kind = sweeps.OriginSettled
 			}
 			for _, rows := range readings(t, file, trials) {
-				if feasible := Rank(file, rows).whole.feasible; (len(feasible) == 1) != c.infeasible {
+				if feasible := Rank(file, rows).root.feasible; (len(feasible) == 1) != c.infeasible {
 					t.Errorf("%s, with %q: %d configurations are feasible", name, keys, len(feasible))
 				}
 			}
@@ -109,7 +109,7 @@ func TestStoppedConfigurationsAreTriedUnlessTheyAreInfeasible(t *testing.T) {
 				trials = append(trials, latencyTrial(sweeps.Params{"opt": opt, "x": int64(x)}, 0.9-0.1*float64(x), latencies...))
 			}
 		}
-		if got := Conclude(file, readings(t, file, trials)[1]).Parts[0].tuned.configurations; got != want {
+		if got := Conclude(file, readings(t, file, trials)[1]).Parts[0].tunedResult.configurations; got != want {
 			t.Errorf("if the complete trial has the latencies %v, %d configurations count as tried, want %d", complete, got, want)
 		}
 	}
@@ -144,10 +144,10 @@ func TestAWinnerThatWasStoppedEarlyIsNotSignificantlyWorse(t *testing.T) {
 			add("b", 1, 0.5, 5, 5)
 		}
 		c := Conclude(file, readings(t, file, trials)[1])
-		if got := c.Parts[1].tuned.verdict; got != want {
+		if got := c.Parts[1].tunedResult.verdict; got != want {
 			t.Errorf("with %s, b is %s, want %s", rule, got, want)
 		}
-		if table := written(t, c, results.Table, 0); strings.Contains(table, "winner stopped early") != (want == PartUndecided) {
+		if table := tableText(t, c, results.Table, 0); strings.Contains(table, "winner stopped early") != (want == PartUndecided) {
 			t.Errorf("with %s, the table is\n%s", rule, table)
 		}
 	}

@@ -37,8 +37,8 @@ type ReportOptions struct {
 	Compare string
 }
 
-// mostRows limits the rows of a report's table.
-const mostRows = 5
+// maxRows limits the rows of a report's table.
+const maxRows = 5
 
 // Report prints the final summary of a sweep: one table, the failures, and the best trial with its caveats. The best trial comes last,
 // because users look there first. The effects of parameters and all other rows are left to status, results and report.
@@ -48,21 +48,21 @@ const mostRows = 5
 func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptions) error {
 	source := d.Source()
 	name, goals := source.Name, source.File.Front()
-	found := opt.Answer
-	if found == nil {
+	conclusion := opt.Answer
+	if conclusion == nil {
 		var err error
-		if found, err = ConcludeDataset(d, ""); err != nil {
+		if conclusion, err = ConcludeDataset(d, ""); err != nil {
 			return err
 		}
 	}
-	summary := found.Ranking().Summary(rows)
+	summary := conclusion.Ranking().Summary(rows)
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s: %s", tabular.Clean(name), summary.Sentence())
 	if opt.Took != "" {
 		b.WriteString(" in " + opt.Took)
 	}
 	b.WriteString("\n\n")
-	if err := found.reportTable(&b, d, opt); err != nil {
+	if err := conclusion.reportTable(&b, d, opt); err != nil {
 		return err
 	}
 	hasParameters := !tabular.IsAbridged(b.String())
@@ -73,9 +73,9 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 	var lines, notes []Line
 	switch {
 	case len(goals) > 0:
-		notes = found.reportFront(&b, summary, goals)
+		notes = conclusion.reportFront(&b, summary, goals)
 	case !opt.MayBe.WithholdWinner() || summary.Alike:
-		lines, notes = found.reportResult(&b, d, rows, summary, hasParameters)
+		lines, notes = conclusion.reportResult(&b, d, rows, summary, hasParameters)
 		fallthrough
 	default:
 		b.WriteString(InDoubt(name, d.Objective.Name, opt.Derived, opt.MayBe))
@@ -95,11 +95,11 @@ func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, opt Report
 	case c.Table != nil:
 		fmt.Fprintln(b, strings.Join(c.Table.briefLines(opt.MaxWidth, opt.Compare), "\n"))
 		return nil
-	case len(c.Tradeoffs) > 0 && (c.repeated() || c.Parts != nil):
+	case len(c.Tradeoffs) > 0 && (c.hasRepeatedTrials() || c.Parts != nil):
 		return c.WriteConfigurations(b, d, opt.MaxWidth)
-	case c.Goals == nil && c.repeated() && len(c.compared) > 0:
+	case c.Goals == nil && c.hasRepeatedTrials() && len(c.feasible) > 0:
 		err := c.WriteConfigurations(b, d, opt.MaxWidth)
-		if seeds := c.rankedSeeds(); seeds != "" {
+		if seeds := c.rankedSeedsSentence(); seeds != "" {
 			fmt.Fprintln(b, seeds)
 		}
 		return err
@@ -108,16 +108,16 @@ func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, opt Report
 	if c.file.Front() == nil {
 		ranked = ranking.Order()
 	}
-	return d.WriteLeaderboard(b, ranked, mostRows, opt.MaxWidth, c.Catalog, c.Arrange)
+	return d.WriteLeaderboard(b, ranked, maxRows, opt.MaxWidth, c.Catalog, c.Arrange)
 }
 
-// repeated reports whether a configuration has several trials.
-func (c *Conclusion) repeated() bool {
-	return slices.ContainsFunc(c.Configurations, func(s *Configuration) bool { return s.runs() > 1 })
+// hasRepeatedTrials reports whether a configuration has several trials.
+func (c *Conclusion) hasRepeatedTrials() bool {
+	return slices.ContainsFunc(c.Configurations, func(s *Configuration) bool { return s.distinctTrialCount() > 1 })
 }
 
-// over names what the means are over: "seeds", or other averaged parameters such as "fold".
-func (c *Conclusion) over() string {
+// averagedOverLabel names what the means are over: "seeds", or other averaged parameters such as "fold".
+func (c *Conclusion) averagedOverLabel() string {
 	if c.unseeded && c.Averaged == nil {
 		return "repeated trials"
 	}
@@ -127,11 +127,11 @@ func (c *Conclusion) over() string {
 // shortlist returns the few configurations that a summary lists, and the number of all: those of the Pareto front, or else the best ones.
 func (c *Conclusion) shortlist() (list []*Configuration, total int) {
 	if len(c.Tradeoffs) == 0 {
-		return c.Configurations[:min(len(c.Configurations), mostRows)], len(c.Configurations)
+		return c.Configurations[:min(len(c.Configurations), maxRows)], len(c.Configurations)
 	}
 	parts := c.Each()
-	for _, part := range parts[:min(len(parts), mostRows)] {
-		list = append(list, results.EvenlySpaced(part.Tradeoffs, max(mostRows/len(parts), 1))...)
+	for _, part := range parts[:min(len(parts), maxRows)] {
+		list = append(list, results.EvenlySpaced(part.Tradeoffs, max(maxRows/len(parts), 1))...)
 	}
 	return list, len(c.Tradeoffs)
 }
@@ -154,14 +154,14 @@ func (c *Conclusion) WriteConfigurations(w io.Writer, d *results.Dataset, maxWid
 		return *s.BestTrial
 	})
 	var mean, interval string
-	if c.repeated() {
+	if c.hasRepeatedTrials() {
 		mean, interval = "mean ", " ± 95%"
 	}
 	for _, goal := range c.Goals {
 		add(results.Heading{Name: mean + goal.Name, Metric: true}, func(_ int, s *Configuration) any { return float64(s.Goals[goal.Name]) })
 	}
 	if c.Goals == nil {
-		if c.peaks {
+		if c.bestDiffersFromLast {
 			mean = "best " // the interval shows that it is a mean
 		}
 		means := Means(list)
@@ -175,7 +175,7 @@ func (c *Conclusion) WriteConfigurations(w io.Writer, d *results.Dataset, maxWid
 	for _, name := range c.ConstrainedMetrics() {
 		add(results.Heading{Name: name, Metric: true}, func(_ int, s *Configuration) any { return c.LastMean(s, name, 1) })
 	}
-	if c.repeated() {
+	if c.hasRepeatedTrials() {
 		count := "seeds"
 		if c.Averaged != nil || c.unseeded {
 			count = "trials"
@@ -219,7 +219,7 @@ func (c *Conclusion) reportFront(b *bytes.Buffer, summary results.Summary, goals
 	case size == 0:
 		fmt.Fprintf(b, "\nno trial reported all of %s\n", all)
 		return nil
-	case c.repeated():
+	case c.hasRepeatedTrials():
 		fmt.Fprintf(b, "\nthe Pareto front of %s, %s: no other configuration has a better mean in one of these metrics without being worse in another\n",
 			all, plural.Count(size, "configuration"))
 	default:
@@ -228,5 +228,5 @@ func (c *Conclusion) reportFront(b *bytes.Buffer, summary results.Summary, goals
 	if c.Parts != nil {
 		fmt.Fprintf(b, "Each value of %s has its own front.\n", tabular.Clean(strings.Join(c.Separate(), ", ")))
 	}
-	return c.noteLines(c.general())
+	return c.noteLines(c.rankingRuleSentences())
 }

@@ -16,12 +16,12 @@ type FreshResult struct {
 	Lost  int       `json:"lost,omitempty"` // fresh seeds that diverged or failed
 }
 
-// freshRuns returns the fresh seeds of the winner once settling has ended, if at least one has a result.
-func (p *partRanking) freshRuns() []*seedRun {
-	if !p.raced() || p.overtaken || len(p.race.next) > 0 {
+// freshSeedRuns returns the fresh seeds of the winner once settling has ended, if at least one has a result.
+func (p *partRanking) freshSeedRuns() []*seedRun {
+	if !p.isRankedByRace() || p.overtaken || len(p.race.nextRound) > 0 {
 		return nil
 	}
-	runs := p.race.ranked[0].in(spec.Fresh)
+	runs := p.race.standings[0].seedsIn(spec.Fresh)
 	if slices.ContainsFunc(runs, func(s *seedRun) bool { return s.pending }) || len(seedMeans(runs)) == 0 {
 		return nil
 	}
@@ -30,13 +30,13 @@ func (p *partRanking) freshRuns() []*seedRun {
 
 // freshResult measures the winner by its fresh seeds; nil if it has none.
 func (p *partRanking) freshResult() *FreshResult {
-	runs := p.freshRuns()
+	runs := p.freshSeedRuns()
 	if runs == nil {
 		return nil
 	}
 	// Three seeds may agree by chance. Selection biases the mean of the winner's other seeds, but hardly their spread, so they help to
 	// measure the noise. They can only raise the variance, because a winner may have been selected for missing its bad runs.
-	e, others := MeanOf(seedMeans(runs), ""), MeanOf(seedMeans(p.race.ranked[0].in(p.race.evidence()...)), "")
+	e, others := MeanOf(seedMeans(runs), ""), MeanOf(seedMeans(p.race.standings[0].seedsIn(p.race.decidingPhases()...)), "")
 	if others.freedom > 0 {
 		own := 0.0
 		if e.freedom > 0 {
@@ -45,7 +45,7 @@ func (p *partRanking) freshResult() *FreshResult {
 		pooled := (e.freedom*own + others.freedom*others.variance*float64(others.N)) / (e.freedom + others.freedom)
 		e.variance, e.freedom = max(own, pooled)/float64(e.N), e.freedom+others.freedom
 	}
-	out := &FreshResult{Mean: NullFloat(e.Value), CI: NullFloat(e.Half(1)), Seeds: e.N, Lost: count(runs, (*seedRun).lost)}
+	out := &FreshResult{Mean: NullFloat(e.Value), CI: NullFloat(e.Half(1)), Seeds: e.N, Lost: count(runs, (*seedRun).endedWithoutResult)}
 	if slices.ContainsFunc(runs, func(s *seedRun) bool { return s.diverged }) {
 		out.CI = NullFloat(math.NaN())
 	}

@@ -17,7 +17,7 @@ import (
 // By returns nil if a name is the seed, or is not a parameter.
 func (c *Conclusion) By(names []string) *Conclusion {
 	if slices.ContainsFunc(names, func(name string) bool {
-		return c.roles.isNoSeed(name) && (slices.Contains(c.roles.average, name) || slices.Contains(c.roles.progress, name))
+		return c.roles.isNotSeed(name) && (slices.Contains(c.roles.average, name) || slices.Contains(c.roles.budgetParams, name))
 	}) {
 		c = ConcludeFor(c.Metric, c.file, c.rows, names...)
 	}
@@ -32,7 +32,7 @@ func (c *Conclusion) By(names []string) *Conclusion {
 	g.Parts = nil
 	members := groupBy(c.Configurations, func(s *Configuration) string { return pointKey(s.Params, names...) })
 	others := slices.DeleteFunc(slices.Clone(c.Names), func(name string) bool { return slices.Contains(names, name) })
-	counts, paired := g.match(members, others)
+	counts, paired := g.matchGroups(members, others)
 	single, repeated := true, false
 	for _, list := range members {
 		group := &Configuration{Params: make(sweeps.Params, len(names)), violation: math.Inf(1), goals: map[string][]float64{}}
@@ -40,23 +40,23 @@ func (c *Conclusion) By(names []string) *Conclusion {
 			group.Params[name], _ = list[0].Params.Get(name) // null is a missing value
 		}
 		for _, s := range list {
-			group.join(s, s.Count > 0 && counts(s))
+			group.addMember(s, s.Count > 0 && counts(s))
 			repeated = repeated || (s.Count > 0 && s.noise.freedom > 0)
 		}
-		g.Configurations, single = append(g.Configurations, group), single && len(group.parts) < 2
+		g.Configurations, single = append(g.Configurations, group), single && len(group.members) < 2
 	}
 	// If the groups have the same configurations, only their seeds are random. Otherwise the configurations are a sample, too.
-	sampled := !single && !((paired || c.grid) && repeated)
+	sampled := !single && !((paired || c.isGrid) && repeated)
 	for _, group := range g.Configurations {
-		group.finish()
-		if len(group.parts) == 1 && !sampled {
-			group.values = group.parts[0].values
+		group.computeMeans()
+		if len(group.members) == 1 && !sampled {
+			group.values = group.members[0].values
 		}
 		if sampled {
-			group.parts = nil
+			group.members = nil
 		}
 	}
-	g.ranking.order(g.Configurations)
+	g.ranking.sortBestFirst(g.Configurations)
 	valued := withResult(g.Configurations)
 	if c.Goal == "" || len(valued) == 0 {
 		return &g
@@ -65,8 +65,8 @@ func (c *Conclusion) By(names []string) *Conclusion {
 		fitNoise(valued, 0)
 	}
 	var notes []string
-	if g.grouping != "" {
-		notes = append(notes, g.grouping)
+	if g.groupingNote != "" {
+		notes = append(notes, g.groupingNote)
 	}
 	if c.Adaptive && !paired && !single {
 		notes = append(notes, fmt.Sprintf("an adaptive search chose %s for each group, so differences between groups are not effects", strings.Join(others, ", ")))
@@ -74,7 +74,7 @@ func (c *Conclusion) By(names []string) *Conclusion {
 	if onlyAtBest := c.compareGroups(valued, names, others); onlyAtBest {
 		notes = append(notes, "the groups differ in the best values of their trials, but much less in the last values")
 	}
-	g.grouping = strings.Join(notes, "; ")
+	g.groupingNote = strings.Join(notes, "; ")
 	return &g
 }
 
@@ -88,17 +88,17 @@ func (c *Conclusion) compareGroups(groups []*Configuration, names, others []stri
 		if len(others) > 0 {
 			comparisons = len(list) * (len(list) - 1) / 2
 		}
-		compare(list, c.Goal, comparisons, 0)
-		if c.peaks && !onlyAtBest {
-			onlyAtBest = slices.ContainsFunc(list[1:], func(s *Configuration) bool { return !s.Rival && gap(s, list[0]).onlyAtBest() })
+		compareWithLeader(list, c.Goal, comparisons, 0)
+		if c.bestDiffersFromLast && !onlyAtBest {
+			onlyAtBest = slices.ContainsFunc(list[1:], func(s *Configuration) bool { return !s.Rival && meanDifference(s, list[0]).isOnlyInBestValues() })
 		}
 	}
 	return onlyAtBest
 }
 
-// match selects the configurations on which groups are compared. paired is true if all groups then have the same combinations of the
+// matchGroups selects the configurations on which groups are compared. paired is true if all groups then have the same combinations of the
 // other parameters. Outside a grid, these must cover half of the configurations, because a random sample is fair as it is.
-func (c *Conclusion) match(groups [][]*Configuration, others []string) (counts func(*Configuration) bool, paired bool) {
+func (c *Conclusion) matchGroups(groups [][]*Configuration, others []string) (counts func(*Configuration) bool, paired bool) {
 	all := func(*Configuration) bool { return true }
 	found := map[string]int{} // the number of groups with each combination
 	compared, total := 0, 0
@@ -118,21 +118,21 @@ func (c *Conclusion) match(groups [][]*Configuration, others []string) (counts f
 	switch names := strings.Join(others, ", "); {
 	case shared == len(found):
 		return all, true
-	case shared == 0 && c.grid:
-		c.grouping = fmt.Sprintf("no combination of %s occurs in all groups, so their means are not directly comparable", names)
-	case shared > 0 && (c.grid || 2*shared*compared >= total):
-		c.grouping = fmt.Sprintf("only %d of %d combinations of %s have a result in all groups, and the groups are compared on these", shared, len(found), names)
-		c.matched = true
+	case shared == 0 && c.isGrid:
+		c.groupingNote = fmt.Sprintf("no combination of %s occurs in all groups, so their means are not directly comparable", names)
+	case shared > 0 && (c.isGrid || 2*shared*compared >= total):
+		c.groupingNote = fmt.Sprintf("only %d of %d combinations of %s have a result in all groups, and the groups are compared on these", shared, len(found), names)
+		c.omitsUnmatched = true
 		return func(s *Configuration) bool { return found[pointKey(s.Params, others...)] == compared }, true
 	}
 	return all, false
 }
 
 // Matched reports whether the groups of [Conclusion.By] omit configurations that not all of them have.
-func (c *Conclusion) Matched() bool { return c.matched }
+func (c *Conclusion) Matched() bool { return c.omitsUnmatched }
 
-// join adds a configuration to a group. counts is true if it is part of the group's mean.
-func (s *Configuration) join(part *Configuration, counts bool) {
+// addMember adds a configuration to a group. counts is true if it is part of the group's mean.
+func (s *Configuration) addMember(part *Configuration, counts bool) {
 	s.Trials = append(s.Trials, part.Trials...)
 	s.Missing, s.Redundant = s.Missing+part.Missing, s.Redundant+part.Redundant
 	s.Stopped = s.Stopped + part.Stopped
@@ -143,14 +143,14 @@ func (s *Configuration) join(part *Configuration, counts bool) {
 		return
 	}
 	s.Count = s.Count + part.Count
-	s.last = s.last + part.last
-	s.survivors = s.survivors || part.survivors
+	s.lastMean = s.lastMean + part.lastMean
+	s.hasSurvivorBias = s.hasSurvivorBias || part.hasSurvivorBias
 	s.Time += part.Time * time.Duration(part.Count)
 	s.violation = min(s.violation, part.violation)
 	for name, v := range part.Goals {
 		s.goals[name] = append(s.goals[name], float64(v))
 	}
-	s.parts, s.values = append(s.parts, part), append(s.values, float64(part.Mean))
+	s.members, s.values = append(s.members, part), append(s.values, float64(part.Mean))
 }
 
 // GroupOptions describes a table of groups.
@@ -167,12 +167,12 @@ func (c *Conclusion) Groups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.
 	if groups == nil || c.Goal == "" {
 		return t, ""
 	}
-	notes := []string{groups.grouping}
+	notes := []string{groups.groupingNote}
 	switch {
-	case opt.Chosen && (groups.matched || groups.ranking.budget > 0):
+	case opt.Chosen && (groups.omitsUnmatched || groups.ranking.budget > 0):
 		return t, "the groups have different configurations or budgets, so these aggregates are not directly comparable; omit --agg to compare them"
 	case groups.ranking.budget > 0:
-		notes = append(notes, fmt.Sprintf("only the trials that reached %s count", sweeps.ParamText(groups.roles.progress[0], groups.ranking.budget)))
+		notes = append(notes, fmt.Sprintf("only the trials that reached %s count", sweeps.ParamText(groups.roles.budgetParams[0], groups.ranking.budget)))
 	}
 	note = strings.Trim(strings.Join(notes, "; "), "; ")
 	place := map[string]*Configuration{}
@@ -216,13 +216,13 @@ func (c *Conclusion) Groups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.
 		slices.SortStableFunc(t.Groups, func(a, b sweeps.TrialGroup) int { return cmp.Compare(cost(a), cost(b)) })
 	}
 	if opt.Display && slices.ContainsFunc(groups.Configurations, func(s *Configuration) bool { return s.CI > 0 }) {
-		t = c.display(t, of, opt.Chosen)
+		t = c.groupsForDisplay(t, of, opt.Chosen)
 	}
 	return t, note
 }
 
-// display marks the leading groups. Unless the user chose the columns, it reduces them to the mean, its interval and the count.
-func (c *Conclusion) display(t sweeps.TrialGroups, of func(sweeps.TrialGroup) *Configuration, chosen bool) sweeps.TrialGroups {
+// groupsForDisplay marks the leading groups. Unless the user chose the columns, it reduces them to the mean, its interval and the count.
+func (c *Conclusion) groupsForDisplay(t sweeps.TrialGroups, of func(sweeps.TrialGroup) *Configuration, chosen bool) sweeps.TrialGroups {
 	out := sweeps.TrialGroups{By: t.By, Groups: make([]sweeps.TrialGroup, len(t.Groups))}
 	add := func(name string, cell func(g sweeps.TrialGroup, s *Configuration) float64) {
 		out.Aggregates = append(out.Aggregates, name)

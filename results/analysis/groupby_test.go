@@ -12,7 +12,7 @@ import (
 
 // Groups have the intervals of the answer, from all seeds together, and those that may be the best are bold.
 func TestGroupsForPapers(t *testing.T) {
-	file, trials := repeated(t)
+	file, trials := repeatedSweep(t)
 	for i, t := range trials[:9] { // three seeds of each width
 		t.State = sweeps.TrialFinished
 		t.Metrics["acc"] = sweeps.Summary{}.Add(sweeps.Point{Value: []float64{10, 11, 12, 22, 20, 21, 22, 23, 21}[i]})
@@ -73,7 +73,7 @@ width & opt=adam & opt=adam trials \\
 
 // Two seeds for each configuration cannot show that configurations differ in their deviation, so all have the same interval.
 func TestTwoSeedsShareTheirNoise(t *testing.T) {
-	file, _ := repeated(t)
+	file, _ := repeatedSweep(t)
 	var rows []results.Row
 	for i, v := range []float64{0.8239, 0.8115, 0.7997, 0.7889, 0.7603, 0.7609} {
 		rows = append(rows, results.Row{Index: int64(i), State: sweeps.TrialFinished, Params: sweeps.Params{"width": int64(i / 2), "seed": int64(i % 2)},

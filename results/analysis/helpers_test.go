@@ -131,9 +131,9 @@ func recordOf(r results.Row) *sweeps.Trial {
 	return t
 }
 
-// repeated is a sweep with three seeds a width. Of width 8 one trial failed, of width 16 one
+// repeatedSweep is a sweep with three seeds a width. Of width 8 one trial failed, of width 16 one
 // reported NaN, and width 32 never finished.
-func repeated(t *testing.T) (*spec.Spec, []*sweeps.Trial) {
+func repeatedSweep(t *testing.T) (*spec.Spec, []*sweeps.Trial) {
 	t.Helper()
 	file, err := spec.Parse([]byte(`
 method: grid

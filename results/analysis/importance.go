@@ -67,20 +67,20 @@ func (l Importances) Describe(metric string) string {
 		text += fmt.Sprintf("; includes %s that stopped early, so the shares also reflect early speed (the filter `%s` selects the complete ones)",
 			plural.Count(l.Short, "trial"), l.Complete)
 	}
-	const most = 5
+	const maxIndices = 5
 	if n := len(l.Extreme); n > 0 {
-		list := strings.ReplaceAll(fmt.Sprint(l.Extreme[:min(n, most)]), " ", ", ")
+		list := strings.ReplaceAll(fmt.Sprint(l.Extreme[:min(n, maxIndices)]), " ", ", ")
 		text += fmt.Sprintf("; includes %s, which may hide other effects", plural.Count(n, "extreme result"))
-		if n <= most && l.Unit == "trial" {
+		if n <= maxIndices && l.Unit == "trial" {
 			text += fmt.Sprintf(" (the filter `index not in %s` selects the rest)", list)
 		}
 	}
 	return text
 }
 
-// shortTrials counts the finished trials with a metric that did not train to the end, and returns a filter for the others.
-func shortTrials(metric string, roles roles, rows []results.Row) (short int, complete string) {
-	rows = slices.DeleteFunc(slices.Clone(roles.latest(rows)), func(r results.Row) bool {
+// countShortTrials counts the finished trials with a metric that did not train to the end, and returns a filter for the others.
+func countShortTrials(metric string, roles roles, rows []results.Row) (short int, complete string) {
+	rows = slices.DeleteFunc(slices.Clone(roles.dropSupersededTrials(rows)), func(r results.Row) bool {
 		_, last := r.Metrics[metric]
 		_, best := r.Best[metric]
 		return r.State != sweeps.TrialFinished || (!last && !best)
@@ -96,19 +96,19 @@ func shortTrials(metric string, roles roles, rows []results.Row) (short int, com
 		filters = append(filters, `class != "stopped"`)
 	}
 	if slices.ContainsFunc(rows, isShorter) {
-		filters = append(filters, fmt.Sprintf("params[%q] == %v", roles.progress[0], longest))
+		filters = append(filters, fmt.Sprintf("params[%q] == %v", roles.budgetParams[0], longest))
 	}
 	return count(rows, func(r results.Row) bool { return isStopped(r) || isShorter(r) }), strings.Join(filters, " and ")
 }
 
-// extremes returns the indices of the trials whose cost is more than three interquartile ranges above the third quartile.
-func extremes(trials []costly) (indices []int64) {
+// outlierTrials returns the indices of the trials whose cost is more than three interquartile ranges above the third quartile.
+func outlierTrials(trials []trialCost) (indices []int64) {
 	const fewest = 8 // for quartiles
-	trials = slices.DeleteFunc(slices.Clone(trials), func(t costly) bool { return !isFinite(t.cost) })
+	trials = slices.DeleteFunc(slices.Clone(trials), func(t trialCost) bool { return !isFinite(t.cost) })
 	if len(trials) < fewest {
 		return nil
 	}
-	slices.SortFunc(trials, func(a, b costly) int { return cmp.Compare(a.cost, b.cost) })
+	slices.SortFunc(trials, func(a, b trialCost) int { return cmp.Compare(a.cost, b.cost) })
 	last := len(trials) - 1
 	first, third := trials[last/4].cost, trials[last-last/4].cost
 	for _, t := range trials {
@@ -128,13 +128,13 @@ func ImportancesOf(file *spec.Spec, rows []results.Row) Importances {
 // ImportancesFor is like [ImportancesOf] for any metric. Of a metric without a goal, the last values count, and diverged trials are
 // excluded, because no value is the worst.
 func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importances {
-	trials, names, unit := contenders(metric, file, rows)
-	out := Importances{Trials: len(trials), Unit: unit, Penalized: count(trials, func(t costly) bool { return math.IsInf(t.cost, 0) })}
+	trials, names, unit := importanceSample(metric, file, rows)
+	out := Importances{Trials: len(trials), Unit: unit, Penalized: count(trials, func(t trialCost) bool { return math.IsInf(t.cost, 0) })}
 	if len(trials) < FewestCompared || len(names) == 0 {
 		return out
 	}
 	random := rand.New(rand.NewPCG(1, 1))
-	slices.SortFunc(trials, func(a, b costly) int { return cmp.Compare(a.row.Index, b.row.Index) })
+	slices.SortFunc(trials, func(a, b trialCost) int { return cmp.Compare(a.row.Index, b.row.Index) })
 	if len(trials) > maxModeled {
 		random.Shuffle(len(trials), func(i, j int) { trials[i], trials[j] = trials[j], trials[i] })
 		trials = trials[:maxModeled]
@@ -142,17 +142,17 @@ func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importan
 	// Each dataset has its own scale. Separate parameters are in the model, because the best values may depend on them, but get no share.
 	roles := rolesOf(file, rows)
 	separate := roles.separate
-	out.Short, out.Complete = shortTrials(metric, roles, rows)
-	parts := groupBy(trials, func(t costly) string { return pointKey(t.row.Params, separate...) })
+	out.Short, out.Complete = countShortTrials(metric, roles, rows)
+	parts := groupBy(trials, func(t trialCost) string { return pointKey(t.row.Params, separate...) })
 	var y []float64
 	for _, part := range parts {
-		y, out.Extreme = append(y, standardized(part)...), append(out.Extreme, extremes(part)...)
+		y, out.Extreme = append(y, standardizeCosts(part)...), append(out.Extreme, outlierTrials(part)...)
 	}
 	slices.Sort(out.Extreme)
 	trials = slices.Concat(parts...)
-	var shapes [][]shape
+	var shapes [][]basisFunction
 	for _, name := range slices.Concat(names, separate) {
-		shapes = append(shapes, shapesOf(trials, name))
+		shapes = append(shapes, basisOf(trials, name))
 	}
 	var components []*component
 	if slices.Max(y) > 0 {
@@ -161,7 +161,7 @@ func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importan
 	for _, c := range components {
 		c.nuisance = c.a >= len(names)
 	}
-	out.divide(names, components, drawShares(components, y, random))
+	out.summarizeShares(names, components, drawShares(components, y, random))
 	out.optima = map[string][]any{}
 	for _, c := range components {
 		for _, i := range c.optima {
@@ -173,8 +173,8 @@ func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importan
 	return out
 }
 
-// divide summarizes the draws of the components' shares. A component's second parameter may be a separate one, which is not in names.
-func (l *Importances) divide(names []string, components []*component, draws [][]float64) {
+// summarizeShares summarizes the draws of the components' shares. A component's second parameter may be a separate one, which is not in names.
+func (l *Importances) summarizeShares(names []string, components []*component, draws [][]float64) {
 	// estimate summarizes a weighted sum of the shares.
 	estimate := func(name string, weight func(*component) float64) Importance {
 		sums := make([]float64, len(draws))
@@ -222,9 +222,9 @@ func (l *Importances) divide(names []string, components []*component, draws [][]
 	}
 }
 
-// standardized returns the costs with mean 0 and variance 1, or zeros if all are equal. It first moves outliers to a limit, because
+// standardizeCosts returns the costs with mean 0 and variance 1, or zeros if all are equal. It first moves outliers to a limit, because
 // one exploding loss would have all of the variance. Infinite costs become the worst.
-func standardized(trials []costly) []float64 {
+func standardizeCosts(trials []trialCost) []float64 {
 	y := make([]float64, len(trials))
 	var sorted []float64
 	for i, t := range trials {
@@ -282,22 +282,22 @@ func SampledImportances(d *results.Dataset, file *spec.Spec, where string, limit
 	return found, total, nil
 }
 
-// costly is a trial with its cost.
-type costly struct {
+// trialCost is a trial with its cost.
+type trialCost struct {
 	row  *results.Row
 	cost float64 // its result: the smaller, the better; infinite if it diverged
 }
 
-// contenders returns the trials that finished with a value of the metric, the trials that diverged, and the tuned parameters that
+// importanceSample returns the trials that finished with a value of the metric, the trials that diverged, and the tuned parameters that
 // vary among them. It omits derived parameters, because they only repeat other parameters. A trial that violates a metric constraint
 // counts with its measured value; a penalty would credit the metric's variance to the parameters behind the constraint.
 //
 // Trials that differ only in averaged parameters count as one, with their mean. Otherwise the five seeds of one good configuration would
 // count as five independent trials, and the folds would be most of the variance. The exception is the seeds of a grid, which are combined
 // with all values alike, and show how large the noise is.
-func contenders(metric string, file *spec.Spec, rows []results.Row) (trials []costly, names []string, unit string) {
+func importanceSample(metric string, file *spec.Spec, rows []results.Row) (trials []trialCost, names []string, unit string) {
 	roles := rolesOf(file, rows)
-	rows = roles.latest(rows)
+	rows = roles.dropSupersededTrials(rows)
 	goal := results.GoalsOf(file)[metric]
 	for i := range rows {
 		r := &rows[i]
@@ -306,15 +306,15 @@ func contenders(metric string, file *spec.Spec, rows []results.Row) (trials []co
 		switch last, has := r.Metrics[metric]; {
 		case goal == "":
 			if has && isFinite(last) && r.State == sweeps.TrialFinished {
-				trials = append(trials, costly{row: r, cost: last})
+				trials = append(trials, trialCost{row: r, cost: last})
 			}
 		case ok:
-			trials = append(trials, costly{row: r, cost: goal.Cost(value)})
+			trials = append(trials, trialCost{row: r, cost: goal.Cost(value)})
 		case r.Class == sweeps.ClassDiverged || (reported && r.State == sweeps.TrialFinished):
-			trials = append(trials, costly{row: r, cost: math.Inf(1)})
+			trials = append(trials, trialCost{row: r, cost: math.Inf(1)})
 		}
 	}
-	omitted := slices.Concat(roles.separate, roles.progress)
+	omitted := slices.Concat(roles.separate, roles.budgetParams)
 	for _, p := range file.Space.Parameters() {
 		if p.Distribution == spec.Derived {
 			omitted = append(omitted, p.Name)
@@ -330,7 +330,7 @@ func contenders(metric string, file *spec.Spec, rows []results.Row) (trials []co
 			return true
 		}
 		first, has := trials[0].row.Params.Get(name)
-		return !slices.ContainsFunc(trials, func(t costly) bool {
+		return !slices.ContainsFunc(trials, func(t trialCost) bool {
 			v, also := t.row.Params.Get(name)
 			return also != has || !reflect.DeepEqual(v, first)
 		})
@@ -339,16 +339,16 @@ func contenders(metric string, file *spec.Spec, rows []results.Row) (trials []co
 		return trials, names, "trial"
 	}
 	names = slices.DeleteFunc(names, within(roles.average))
-	groups := groupBy(trials, func(t costly) string { return roles.key(t.row.Params) })
+	groups := groupBy(trials, func(t trialCost) string { return roles.configurationKey(t.row.Params) })
 	if len(groups) == len(trials) {
 		return trials, names, "trial"
 	}
-	if file.Method == spec.Grid && !slices.ContainsFunc(roles.ofRole(spec.Average), roles.isNoSeed) {
-		return balanced(groups), names, "trial"
+	if file.Method == spec.Grid && !slices.ContainsFunc(roles.namesWithRole(spec.Average), roles.isNotSeed) {
+		return balanceGroups(groups), names, "trial"
 	}
 	trials = nil
 	for _, group := range groups {
-		mean := costly{row: group[0].row}
+		mean := trialCost{row: group[0].row}
 		for _, t := range group {
 			mean.cost += t.cost / float64(len(group))
 		}
@@ -357,16 +357,16 @@ func contenders(metric string, file *spec.Spec, rows []results.Row) (trials []co
 	return trials, names, "setting"
 }
 
-// balanced returns the trials of the groups, but of each at most as many as the median group has. Seeds that were added to the best
+// balanceGroups returns the trials of the groups, but of each at most as many as the median group has. Seeds that were added to the best
 // configurations would otherwise outweigh the rest of the grid.
-func balanced(groups [][]costly) (trials []costly) {
+func balanceGroups(groups [][]trialCost) (trials []trialCost) {
 	counts := make([]int, len(groups))
 	for i, group := range groups {
 		counts[i] = len(group)
 	}
 	slices.Sort(counts)
 	for _, group := range groups {
-		slices.SortFunc(group, func(a, b costly) int { return cmp.Compare(a.row.Index, b.row.Index) })
+		slices.SortFunc(group, func(a, b trialCost) int { return cmp.Compare(a.row.Index, b.row.Index) })
 		trials = append(trials, group[:min(len(group), counts[len(counts)/2])]...)
 	}
 	return trials

@@ -172,9 +172,9 @@ func TestImportanceWithinDatasets(t *testing.T) {
 	var rows []results.Row
 	for i := range int64(48) {
 		lr, dataset := i%4, i/4%2
-		rows = append(rows, tried(float64(lr*(101*dataset-1)), "lr", lr, "dataset", []string{"a", "b"}[dataset], "width", i/8))
+		rows = append(rows, finishedRow(float64(lr*(101*dataset-1)), "lr", lr, "dataset", []string{"a", "b"}[dataset], "width", i/8))
 	}
-	file := parsed(t, "method: grid\nparameters: {lr: {min: 0, max: 3}, width: {min: 0, max: 5}, dataset: {values: [a, b], role: separate}}\n", rows)
+	file := sweepFileFor(t, "method: grid\nparameters: {lr: {min: 0, max: 3}, width: {min: 0, max: 5}, dataset: {values: [a, b], role: separate}}\n", rows)
 	wantShares(t, ImportancesOf(file, rows).Parameters, map[string]float64{"lr": 1})
 }
 

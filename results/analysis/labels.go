@@ -7,7 +7,7 @@ import (
 // Labelled returns the summary with the labels and units of the sweep file in its sentences and numbers. Fields that name a parameter
 // or a metric keep the name.
 func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
-	if len(labels) == 0 || c.lead == "" {
+	if len(labels) == 0 || c.leadSentence == "" {
 		return c
 	}
 	out := *c
@@ -20,28 +20,28 @@ func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
 		out.joinParts()
 		return &out
 	}
-	times := func(name string, numbers ...*NullFloat) {
+	rescale := func(name string, numbers ...*NullFloat) {
 		_, factor := labels.Of(name)
 		for _, v := range numbers {
 			*v *= NullFloat(factor)
 		}
 	}
 	copies := map[*Configuration]*Configuration{}
-	for _, list := range []*[]*Configuration{&out.Configurations, &out.Tradeoffs, &out.compared, &out.moving} {
+	for _, list := range []*[]*Configuration{&out.Configurations, &out.Tradeoffs, &out.feasible, &out.mayOvertake} {
 		all := make([]*Configuration, len(*list))
 		for i, s := range *list {
 			if copies[s] == nil {
-				again := *s
-				times(c.Metric, &again.Mean, &again.CI, &again.Behind, &again.BehindCI)
-				again.Goals = map[string]NullFloat{}
+				scaled := *s
+				rescale(c.Metric, &scaled.Mean, &scaled.CI, &scaled.Behind, &scaled.BehindCI)
+				scaled.Goals = map[string]NullFloat{}
 				for name, v := range s.Goals {
-					times(name, &v)
-					again.Goals[name] = v
+					rescale(name, &v)
+					scaled.Goals[name] = v
 				}
 				if s.Name != "" {
-					out.setNames(&again)
+					out.setNames(&scaled)
 				}
-				copies[s] = &again
+				copies[s] = &scaled
 			}
 			all[i] = copies[s]
 		}
@@ -49,15 +49,15 @@ func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
 	}
 	out.Effects = make([]Effect, len(c.Effects))
 	for i, e := range c.Effects {
-		times(c.Metric, &e.Difference, &e.CI)
+		rescale(c.Metric, &e.Difference, &e.CI)
 		e.Levels = append([]Level{}, e.Levels...)
 		for j := range e.Levels {
-			times(c.Metric, &e.Levels[j].Mean, &e.Levels[j].Best)
+			rescale(c.Metric, &e.Levels[j].Mean, &e.Levels[j].Best)
 		}
-		e.Sentence = out.told(&e)
+		e.Sentence = out.effectSentence(&e)
 		out.Effects[i] = e
 	}
-	out.listOthers()
-	out.say()
+	out.setOtherMetrics()
+	out.composeText()
 	return &out
 }

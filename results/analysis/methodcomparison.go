@@ -18,29 +18,29 @@ import (
 // optimistic, because it was selected from many. So the fresh seeds of settling count if there are any. Otherwise the interval of a
 // difference is widened to hold for all configurations that could have been selected.
 
-// tuned is the result of a part's winner, in the units of the trials.
-type tuned struct {
-	configuration *Configuration // nil without a result
-	mean, half    float64
-	// fresh has the fresh seeds, and the noise of all settled winners of the problem; nil unless settling has measured the winner.
-	fresh *Configuration
-	// difference is the mean minus that of the best value, and differenceHalf half of its interval. They are NaN if there is none.
-	difference, differenceHalf float64
-	verdict                    PartVerdict
-	caveats                    []Caveat
-	configurations             int // with a valid result that meets the metric constraints
+// tunedResult is the result of a part's winner, in the units of the trials.
+type tunedResult struct {
+	configuration   *Configuration // nil without a result
+	mean, halfWidth float64
+	// freshSeeds has the fresh seeds, and the noise of all settled winners of the problem; nil unless settling has measured the winner.
+	freshSeeds *Configuration
+	// difference is the mean minus that of the best value, and differenceHalfWidth half of its interval. They are NaN if there is none.
+	difference, differenceHalfWidth float64
+	verdict                         PartVerdict
+	caveats                         []Caveat
+	configurations                  int // with a valid result that meets the metric constraints
 }
 
-// problems groups the parts that are compared with each other.
-func (c *Conclusion) problems() [][]*Conclusion {
-	return groupBy(c.Parts, func(part *Conclusion) string { return part.ranking.problem() })
+// partsByProblem groups the parts that are compared with each other.
+func (c *Conclusion) partsByProblem() [][]*Conclusion {
+	return groupBy(c.Parts, func(part *Conclusion) string { return part.ranking.problemKey() })
 }
 
-// ofSeeds returns a configuration with the results of some seeds. numbers gives each seed its index.
-func (c *Conclusion) ofSeeds(runs []*seedRun, numbers map[string]int) *Configuration {
+// configurationOfSeeds returns a configuration with the results of some seeds. numbers gives each seed its index.
+func (c *Conclusion) configurationOfSeeds(runs []*seedRun, numbers map[string]int) *Configuration {
 	s := &Configuration{}
 	for _, run := range runs {
-		s.survivors = s.survivors || run.diverged
+		s.hasSurvivorBias = s.hasSurvivorBias || run.diverged
 		if math.IsNaN(run.mean) {
 			continue
 		}
@@ -51,38 +51,38 @@ func (c *Conclusion) ofSeeds(runs []*seedRun, numbers map[string]int) *Configura
 		s.seeds = append(s.seeds, numbers[run.key])
 		s.Count += len(run.rows)
 		for _, row := range run.rows {
-			s.last += row.Metrics[c.Metric] / float64(len(run.rows))
+			s.lastMean += row.Metrics[c.Metric] / float64(len(run.rows))
 		}
 	}
-	s.finish()
+	s.computeMeans()
 	return s
 }
 
-// measureTuned sets the tuned results of the parts of one problem.
-func measureTuned(parts []*Conclusion) {
+// setTunedResults sets the tuned results of the parts of one problem.
+func setTunedResults(parts []*Conclusion) {
 	var all, fresh []*Configuration
 	numbers := map[string]int{}
 	for _, part := range parts {
-		t := &part.tuned
-		*t = tuned{mean: math.NaN(), half: math.NaN(), difference: math.NaN(), differenceHalf: math.NaN()}
+		t := &part.tunedResult
+		*t = tunedResult{mean: math.NaN(), halfWidth: math.NaN(), difference: math.NaN(), differenceHalfWidth: math.NaN()}
 		t.configurations = count(part.Tried(), func(tried Tried) bool { return tried.feasible })
 		if len(part.Configurations) == 0 || part.Configurations[0].Count == 0 {
 			continue
 		}
 		t.configuration = part.Configurations[0]
-		t.mean, t.half = float64(t.configuration.Mean), float64(t.configuration.CI)
+		t.mean, t.halfWidth = float64(t.configuration.Mean), float64(t.configuration.CI)
 		if t.configuration.Over > 0 {
 			t.verdict = PartInfeasible
 		}
-		runs := part.ranking.freshRuns()
+		runs := part.ranking.freshSeedRuns()
 		if runs == nil {
 			continue
 		}
 		measured := part.ranking.freshResult()
-		t.fresh = part.ofSeeds(runs, numbers)
+		t.freshSeeds = part.configurationOfSeeds(runs, numbers)
 		t.mean = float64(measured.Mean)
-		t.half = float64(measured.CI)
-		all, fresh = append(all, part.ofSeeds(part.ranking.race.ranked[0].in(append(part.ranking.race.evidence(), spec.Fresh)...), numbers)), append(fresh, t.fresh)
+		t.halfWidth = float64(measured.CI)
+		all, fresh = append(all, part.configurationOfSeeds(part.ranking.race.standings[0].seedsIn(append(part.ranking.race.decidingPhases(), spec.Fresh)...), numbers)), append(fresh, t.freshSeeds)
 	}
 	if len(all) == 0 {
 		return
@@ -96,45 +96,45 @@ func measureTuned(parts []*Conclusion) {
 	}
 }
 
-// selectedFrom returns how many configurations could have been selected instead of the winner, including it.
-func (c *Conclusion) selectedFrom() int {
-	if c.tuned.fresh != nil {
+// winnerCandidateCount returns how many configurations could have been selected instead of the winner, including it.
+func (c *Conclusion) winnerCandidateCount() int {
+	if c.tunedResult.freshSeeds != nil {
 		return 1
 	}
-	return 1 + count(c.Configurations, func(s *Configuration) bool { return s.Rival || s.pruned() })
+	return 1 + count(c.Configurations, func(s *Configuration) bool { return s.Rival || s.isPruned() })
 }
 
-// truncated reports whether a part's tuned result includes trials that were stopped for being behind others, so that it is only
+// isWinnerStoppedEarly reports whether a part's tuned result includes trials that were stopped for being behind others, so that it is only
 // a bound. Under the plateau rule, stopping is how training ends.
-func (c *Conclusion) truncated() bool {
+func (c *Conclusion) isWinnerStoppedEarly() bool {
 	_, plateau := c.file.EarlyStop.(search.Plateau)
-	s := c.tuned.configuration
-	return s != nil && c.tuned.fresh == nil && s.Stopped > 0 && !s.survivors && !plateau
+	s := c.tunedResult.configuration
+	return s != nil && c.tunedResult.freshSeeds == nil && s.Stopped > 0 && !s.hasSurvivorBias && !plateau
 }
 
-// weighted is the tuned result of a part in a weighted sum.
-type weighted struct {
+// weightedPart is the tuned result of a part in a weighted sum.
+type weightedPart struct {
 	*Conclusion
 	weight float64
 }
 
 // tunedSum estimates a weighted sum of tuned results. Its interval allows for the selection of the winners.
-func tunedSum(parts ...weighted) Estimate {
+func tunedSum(parts ...weightedPart) Estimate {
 	var terms []term
 	selections, known := 1, true
 	for _, p := range parts {
-		s := p.tuned.configuration
-		if p.tuned.fresh != nil {
-			s = p.tuned.fresh
+		s := p.tunedResult.configuration
+		if p.tunedResult.freshSeeds != nil {
+			s = p.tunedResult.freshSeeds
 		}
-		terms, selections = append(terms, term{s, p.weight}), min(selections*p.selectedFrom(), 1e6)
+		terms, selections = append(terms, term{s, p.weight}), min(selections*p.winnerCandidateCount(), 1e6)
 		// A mean of survivors is too good, a truncated one too bad, and seeds without effect say nothing about the noise.
-		known = known && !s.survivors && !p.truncated() && !s.noise.identical()
+		known = known && !s.hasSurvivorBias && !p.isWinnerStoppedEarly() && !s.noise.hasIdenticalSeeds()
 	}
-	e := sum(slices.Clone(terms)...)
-	if b := terms[0].noise.blocks; b != nil && slices.ContainsFunc(terms, func(t term) bool { return t.noise == terms[0].noise && !slices.Equal(t.seeds, terms[0].seeds) }) {
+	e := weightedSum(slices.Clone(terms)...)
+	if b := terms[0].noise.seedShifts; b != nil && slices.ContainsFunc(terms, func(t term) bool { return t.noise == terms[0].noise && !slices.Equal(t.seeds, terms[0].seeds) }) {
 		// A fresh seed was replaced, so the shifts of the seeds do not cancel.
-		e.shared = max(e.shared, b.half*math.Abs(terms[0].weight))
+		e.seedShiftHalfWidth = max(e.seedShiftHalfWidth, b.halfWidth*math.Abs(terms[0].weight))
 	}
 	if !known {
 		e.freedom = 0
@@ -152,24 +152,26 @@ func TunedComparisons(values int) int { return values * (values - 1) / 2 }
 
 // compareParts measures the winners of all parts, and compares those of each problem with the best one.
 func (c *Conclusion) compareParts() {
-	for _, parts := range c.problems() {
-		measureTuned(parts)
-		rivals := slices.DeleteFunc(slices.Clone(parts), func(p *Conclusion) bool { return p.tuned.configuration == nil || p.tuned.configuration.Over > 0 })
-		if c.Compared() != nil && len(rivals) > 0 {
-			best := rivals[0]
-			best.tuned.verdict = PartBest
-			for _, part := range rivals[1:] {
-				e, t := tunedSum(weighted{part, 1}, weighted{best, -1}), &part.tuned
+	for _, parts := range c.partsByProblem() {
+		setTunedResults(parts)
+		feasible := slices.DeleteFunc(slices.Clone(parts), func(p *Conclusion) bool {
+			return p.tunedResult.configuration == nil || p.tunedResult.configuration.Over > 0
+		})
+		if c.Compared() != nil && len(feasible) > 0 {
+			best := feasible[0]
+			best.tunedResult.verdict = PartBest
+			for _, part := range feasible[1:] {
+				e, t := tunedSum(weightedPart{part, 1}, weightedPart{best, -1}), &part.tunedResult
 				t.difference = e.Value
-				t.differenceHalf = e.Half(TunedComparisons(len(rivals)))
+				t.differenceHalfWidth = e.Half(TunedComparisons(len(feasible)))
 				t.verdict = PartUndecided
-				if math.Abs(t.difference) > t.differenceHalf {
+				if math.Abs(t.difference) > t.differenceHalfWidth {
 					t.verdict = PartWorse
 				}
 			}
 		}
 		for _, part := range parts {
-			part.tuned.caveats = part.findCaveats(parts)
+			part.tunedResult.caveats = part.findCaveats(parts)
 		}
 	}
 }
@@ -199,23 +201,23 @@ func (c *Conclusion) findCaveats(parts []*Conclusion) (found []Caveat) {
 	add := func(kind CaveatKind, format string, args ...any) {
 		found = append(found, Caveat{kind, fmt.Sprintf(format, args...)})
 	}
-	for _, e := range c.atEdge {
+	for _, e := range c.rangeEdges {
 		add(CaveatEdge, "%s at %s edge", e.name, e.end)
 	}
-	most, longest := 0, 0.0
+	maxConfigurations, longest := 0, 0.0
 	for _, part := range parts {
-		most, longest = max(most, part.tuned.configurations), max(longest, part.ranking.budget)
+		maxConfigurations, longest = max(maxConfigurations, part.tunedResult.configurations), max(longest, part.ranking.budget)
 	}
-	switch own := c.tuned.configurations; {
+	switch own := c.tunedResult.configurations; {
 	case own == 0:
-	case float64(own) < fairShare*float64(most):
-		add(CaveatUnequal, "%d vs. %d configurations", own, most)
+	case float64(own) < fairShare*float64(maxConfigurations):
+		add(CaveatUnequal, "%d vs. %d configurations", own, maxConfigurations)
 	case c.ranking.budget < longest:
-		add(CaveatUnequal, "%s=%s vs. %s", c.roles.progress[0], results.FormatNumber(c.ranking.budget), results.FormatNumber(longest))
+		add(CaveatUnequal, "%s=%s vs. %s", c.roles.budgetParams[0], results.FormatNumber(c.ranking.budget), results.FormatNumber(longest))
 	}
 	// The last quarter of the search gained more than the value is behind, so another quarter might close the gap.
-	if curve := c.TuningCurve(); !c.grid && c.file.Trainer != spec.Imported && len(curve) >= 4 &&
-		math.Abs(curve[len(curve)-1]-curve[len(curve)*3/4-1]) > math.Abs(c.tuned.difference) {
+	if curve := c.TuningCurve(); !c.isGrid && c.file.Trainer != spec.Imported && len(curve) >= 4 &&
+		math.Abs(curve[len(curve)-1]-curve[len(curve)*3/4-1]) > math.Abs(c.tunedResult.difference) {
 		add(CaveatImproving, "still improving")
 	}
 	failed := count(c.rows, func(r results.Row) bool { // tuning rules out the configurations that diverge
@@ -224,7 +226,7 @@ func (c *Conclusion) findCaveats(parts []*Conclusion) (found []Caveat) {
 	if failed > 0 && (c.Compared() != nil || c.ranking.race != nil) {
 		add(CaveatMissing, "%s failed", plural.Count(failed, "trial"))
 	}
-	if c.Compared() != nil && c.truncated() {
+	if c.Compared() != nil && c.isWinnerStoppedEarly() {
 		add(CaveatMissing, "winner stopped early")
 	}
 	if fresh := c.ranking.freshResult(); fresh != nil && fresh.Seeds < freshSeeds {
@@ -233,21 +235,21 @@ func (c *Conclusion) findCaveats(parts []*Conclusion) (found []Caveat) {
 	return found
 }
 
-// triedInOrder returns the trials of each configuration that has a valid result, in the order in which the method chose them. The trials
+// trialsByConfiguration returns the trials of each configuration that has a valid result, in the order in which the method chose them. The trials
 // that settling added are left out.
-func (c *Conclusion) triedInOrder() [][]*results.Row {
+func (c *Conclusion) trialsByConfiguration() [][]*results.Row {
 	phaseOf := c.file.Phases()
 	var valid []*results.Row
 	for i := range c.rows {
 		r := &c.rows[i]
-		_, hasResult := c.ranking.value(r)
+		_, hasResult := c.ranking.resultOf(r)
 		isPruned := r.Stopped() && !r.Diverged(c.Metric)
 		if (hasResult || isPruned) && phaseOf(r.Origin, r.Params) == spec.Planned {
 			valid = append(valid, r)
 		}
 	}
 	slices.SortFunc(valid, func(a, b *results.Row) int { return cmp.Compare(a.Index, b.Index) })
-	return groupBy(valid, func(r *results.Row) string { return c.roles.key(r.Params) })
+	return groupBy(valid, func(r *results.Row) string { return c.roles.configurationKey(r.Params) })
 }
 
 // Tried is a configuration that a search chose, with the mean of its planned trials.
@@ -260,12 +262,12 @@ type Tried struct {
 
 // Tried returns the configurations of a part that have a valid result, in the order in which they were chosen.
 func (c *Conclusion) Tried() (list []Tried) {
-	tried := c.triedInOrder()
+	tried := c.trialsByConfiguration()
 	allEvidence := feasibilityOf(slices.Concat(tried...), c.Metric)
 	for _, rows := range tried {
 		var values []float64
 		for _, r := range rows {
-			if v, ok := c.ranking.value(r); ok && (!r.Stopped() || c.Short) && !c.Unpromoted(r) {
+			if v, ok := c.ranking.resultOf(r); ok && (!r.Stopped() || c.Short) && !c.Unpromoted(r) {
 				values = append(values, v)
 			}
 		}
@@ -296,22 +298,22 @@ func (c *Conclusion) TuningCurve() (curve []float64) {
 
 // The notes on what makes a comparison unfair.
 
-func (c *Conclusion) unfairEdges() string {
+func (c *Conclusion) partEdgesNote() string {
 	if c.Compared() == nil {
 		return c.caveatNote(CaveatEdge, "Consider a wider range, because a best value is at its edge")
 	}
 	return c.caveatNote(CaveatEdge, "The comparison may be unfair, because a best value is at the edge of its range")
 }
 
-func (c *Conclusion) unequalTuning() string {
+func (c *Conclusion) unequalTuningNote() string {
 	return c.caveatNote(CaveatUnequal, "The comparison may be unfair, because the values were not tuned equally")
 }
 
-func (c *Conclusion) stillImproving() string {
+func (c *Conclusion) stillImprovingNote() string {
 	return c.caveatNote(CaveatImproving, "The comparison may change with more trials, because a search was still improving")
 }
 
-func (c *Conclusion) missingResults() string {
+func (c *Conclusion) missingResultsNote() string {
 	return c.caveatNote(CaveatMissing, "The table may be biased, because results are missing")
 }
 
@@ -322,7 +324,7 @@ func (c *Conclusion) caveatNote(kind CaveatKind, problem string) string {
 	}
 	var each []string
 	for _, row := range c.Table.Rows {
-		texts := row.caveats(kind)
+		texts := row.caveatTexts(kind)
 		switch {
 		case len(texts) == 0:
 		case kind == CaveatImproving:
@@ -337,5 +339,5 @@ func (c *Conclusion) caveatNote(kind CaveatKind, problem string) string {
 	case c.Table.isMatrix() && len(each) > 2:
 		return fmt.Sprintf("%s, in %d of %d cells (%s).", problem, len(each), len(c.Table.Rows), caveatMarks[kind])
 	}
-	return problem + ": " + abridged(each) + "."
+	return problem + ": " + joinFirstFew(each) + "."
 }

@@ -19,7 +19,7 @@ func methodRows(datasets ...string) (rows []results.Row) {
 			acc  []float64
 		}{{"adam", []float64{0.88, 0.9, 0.89, 0.87}}, {"lion", []float64{0.7, 0.93 - 0.1*float64(d), 0.6, 0.1}}, {"sgd", []float64{0.8, 0.82, 0.85, 0.87}}} {
 			for i, acc := range m.acc {
-				rows = append(rows, tried(acc, "dataset", dataset, "opt", m.name, "lr", int64(i+1)))
+				rows = append(rows, finishedRow(acc, "dataset", dataset, "opt", m.name, "lr", int64(i+1)))
 			}
 		}
 	}
@@ -28,7 +28,7 @@ func methodRows(datasets ...string) (rows []results.Row) {
 
 const methodsFile = "method: grid\nparameters: {opt: {values: [adam, lion, sgd], role: compare}, dataset: {values: [a_1, b], role: separate}, lr: {values: [1, 2, 3, 4]}}\n"
 
-func written(t *testing.T, c *Conclusion, format results.Format, width int) string {
+func tableText(t *testing.T, c *Conclusion, format results.Format, width int) string {
 	t.Helper()
 	var b strings.Builder
 	if err := c.Table.Write(&b, format, false, width); err != nil {
@@ -39,7 +39,7 @@ func written(t *testing.T, c *Conclusion, format results.Format, width int) stri
 
 func TestComparedValuesAreJudgedWhenTuned(t *testing.T) {
 	rows := methodRows("a_1")
-	file := parsed(t, methodsFile, rows)
+	file := sweepFileFor(t, methodsFile, rows)
 	c := Conclude(file, rows)
 	want := `opt   tuned acc  difference  configuration  trial  tried  notes
 lion     0.9300              lr=2               5      4
@@ -47,14 +47,14 @@ adam     0.9000    -0.03000  lr=2               1      4
 sgd      0.8700    -0.06000  lr=4              11      4  lr at upper edge
 Best single results, which are optimistic. Best of 4 configurations each.
 `
-	if got := written(t, c, results.Table, 0); got != want {
+	if got := tableText(t, c, results.Table, 0); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
-	contains(t, c.Answer, "After tuning, the best configuration found has opt=lion, with acc 0.93.", oneSeed, "may be unfair, because a best value is at the edge of its range: opt=sgd (lr at upper edge).")
+	contains(t, c.Answer, "After tuning, the best configuration found has opt=lion, with acc 0.93.", oneSeedSentence, "may be unfair, because a best value is at the edge of its range: opt=sgd (lr at upper edge).")
 	if v := c.Table.Rows[1].Verdict; v != PartUndecided {
 		t.Errorf("without seeds, the verdict on adam is %q", v)
 	}
-	contains(t, printed(t, file, rows, ReportOptions{}), "lr=4              11      4\n", "\nbest trial: 5 (acc 0.93 at step 0, lr=2, opt=lion)")
+	contains(t, reportText(t, file, rows, ReportOptions{}), "lr=4              11      4\n", "\nbest trial: 5 (acc 0.93 at step 0, lr=2, opt=lion)")
 	contains(t, Conclude(file, rows[:10]).Answer, "not tuned equally: opt=sgd (2 vs. 4 configurations)")
 
 	ranking := Rank(file, rows)
@@ -71,13 +71,13 @@ Best single results, which are optimistic. Best of 4 configurations each.
 
 func TestMethodsByDatasets(t *testing.T) {
 	rows := methodRows("a_1", "b")
-	c := Conclude(parsed(t, methodsFile, rows), rows)
+	c := Conclude(sweepFileFor(t, methodsFile, rows), rows)
 	contains(t, c.Answer, "After tuning, the best configurations found have opt lion for a_1; adam for b.")
-	contains(t, written(t, c, results.Table, 0), "adam  0.9000   0.9000*\nlion  0.9300*  0.8300\nsgd   0.8700†  0.8700†\n", "* best; † best value at the edge")
-	contains(t, written(t, c, results.Table, 15), "\nlion  0.9300*\n", "\nadam  0.9000*\n")
-	contains(t, written(t, c, results.Markdown, 0), "| lion | **0.9300** |     0.8300 |")
-	contains(t, written(t, c, results.LaTeX, 0), `opt & a\_1 & b \\`, `lion & $\mathbf{0.9300}$ & $0.8300$ \\`, `$0.8700$\textsuperscript{\dag{}}`)
-	contains(t, written(t, c, results.CSV, 0), "dataset,opt,mean,ci,fresh,difference,", "\nb,adam,0.9,,false,,,best,13,4,lr=2,")
+	contains(t, tableText(t, c, results.Table, 0), "adam  0.9000   0.9000*\nlion  0.9300*  0.8300\nsgd   0.8700†  0.8700†\n", "* best; † best value at the edge")
+	contains(t, tableText(t, c, results.Table, 15), "\nlion  0.9300*\n", "\nadam  0.9000*\n")
+	contains(t, tableText(t, c, results.Markdown, 0), "| lion | **0.9300** |     0.8300 |")
+	contains(t, tableText(t, c, results.LaTeX, 0), `opt & a\_1 & b \\`, `lion & $\mathbf{0.9300}$ & $0.8300$ \\`, `$0.8700$\textsuperscript{\dag{}}`)
+	contains(t, tableText(t, c, results.CSV, 0), "dataset,opt,mean,ci,fresh,difference,", "\nb,adam,0.9,,false,,,best,13,4,lr=2,")
 	if found := c.Ranking().Select("dataset=b"); len(found) != 1 || found[0].Trial.Index != 13 {
 		t.Errorf("the winners for dataset b are %v", found)
 	}
@@ -107,9 +107,9 @@ func TestFreshSeedsDecideAComparison(t *testing.T) {
 func TestASearchThatStillImproves(t *testing.T) {
 	var rows []results.Row
 	for i, acc := range []float64{0.5, 0.6, 0.7, 0.88} {
-		rows = append(rows, tried(0.9-0.01*float64(i), "opt", "adam", "x", string(rune('a'+i))), tried(acc, "opt", "lion", "x", string(rune('a'+i))))
+		rows = append(rows, finishedRow(0.9-0.01*float64(i), "opt", "adam", "x", string(rune('a'+i))), finishedRow(acc, "opt", "lion", "x", string(rune('a'+i))))
 	}
-	file := parsed(t, "method: random\nparameters: {opt: {values: [adam, lion], role: compare}, x: {values: [a, b, c, d]}}", rows)
+	file := sweepFileFor(t, "method: random\nparameters: {opt: {values: [adam, lion], role: compare}, x: {values: [a, b, c, d]}}", rows)
 	contains(t, Conclude(file, rows).Answer, "a search was still improving: opt=lion.")
 }
 
@@ -117,10 +117,10 @@ func TestANoisyConfigurationFarBehindIsUndecided(t *testing.T) {
 	var rows []results.Row
 	for x, values := range [][]float64{{0.961, 0.959, 0.96}, {0.958, 0.961, 0.959}, {0.921, 0.919, 0.92}, {0.96, 0.45, 0.96}, {0.901, 0.9, 0.899}} {
 		for seed, v := range values {
-			rows = append(rows, tried(v, "x", int64(x), "seed", int64(seed)))
+			rows = append(rows, finishedRow(v, "x", int64(x), "seed", int64(seed)))
 		}
 	}
-	c := concluded(t, "method: grid\n", rows)
+	c := conclusionOf(t, "method: grid\n", rows)
 	for _, s := range c.Configurations {
 		if s.Undecided != (s.Label == "x=3") {
 			t.Errorf("%s is undecided: %t", s.Name, s.Undecided)
@@ -135,23 +135,23 @@ func TestANoisyConfigurationFarBehindIsUndecided(t *testing.T) {
 func TestSentencesShowWhereLongValuesDiffer(t *testing.T) {
 	const start, end = "You are a careful assistant for school mathematics and physics. ", " Then give the answer to this question: {question}"
 	a, b := start+"Think step by step."+end, start+"Use one number."+end
-	rows := []results.Row{tried(0.9, "prompt", a), tried(0.8, "prompt", b)}
-	file := parsed(t, "method: grid\nparameters: {prompt: {values: ['"+a+"', '"+b+"']}}", rows)
+	rows := []results.Row{finishedRow(0.9, "prompt", a), finishedRow(0.8, "prompt", b)}
+	file := sweepFileFor(t, "method: grid\nparameters: {prompt: {values: ['"+a+"', '"+b+"']}}", rows)
 	contains(t, Conclude(file, rows).Answer, "The best configuration is prompt=…Think step by step.…, with")
 }
 
 func TestANarrowLeaderboardKeepsTheDecidingParameters(t *testing.T) {
 	var rows []results.Row
 	for i := range int64(16) {
-		rows = append(rows, tried(0.5+0.1*float64(i/8)+0.001*math.Sin(float64(i*i)),
+		rows = append(rows, finishedRow(0.5+0.1*float64(i/8)+0.001*math.Sin(float64(i*i)),
 			"a_parameter_without_effect", i%2, "another_one_without_effect", i/2%2, "optimizer", i/4%2, "weight_decay", i/8))
 	}
-	file := parsed(t, "method: grid\nparameters: {a_parameter_without_effect: {values: [0, 1]}, another_one_without_effect: {values: [0, 1]},"+
+	file := sweepFileFor(t, "method: grid\nparameters: {a_parameter_without_effect: {values: [0, 1]}, another_one_without_effect: {values: [0, 1]},"+
 		" optimizer: {values: [0, 1]}, weight_decay: {values: [0, 1]}}", rows)
-	contains(t, printed(t, file, rows, ReportOptions{MaxWidth: 50}), "acc  weight_decay\n")
+	contains(t, reportText(t, file, rows, ReportOptions{MaxWidth: 50}), "acc  weight_decay\n")
 }
 
-func TestAValueThatViolatesAConstraintIsNoRival(t *testing.T) {
+func TestAValueThatViolatesAConstraintIsNoContender(t *testing.T) {
 	var rows []results.Row
 	for _, r := range methodRows("a_1", "b") {
 		if opt := r.Params["opt"]; opt == "lion" || opt == "sgd" && r.Params["lr"] == int64(1) {
@@ -159,16 +159,16 @@ func TestAValueThatViolatesAConstraintIsNoRival(t *testing.T) {
 		}
 		rows = append(rows, r)
 	}
-	file := parsed(t, methodsFile+underTen+"labels: {acc: {factor: 100, unit: '%'}}\n", rows)
+	file := sweepFileFor(t, methodsFile+underTen+"labels: {acc: {factor: 100, unit: '%'}}\n", rows)
 	c := Conclude(file, rows)
 	for _, r := range c.Table.Rows {
 		if want := map[string]int{"adam": 4, "sgd": 3}[r.Method]; r.Configurations != want {
 			t.Errorf("%s has %d configurations, want %d", r.For, r.Configurations, want)
 		}
 	}
-	contains(t, written(t, c, results.CSV, 0), ",infeasible,", ",violates a constraint\n")
-	contains(t, written(t, c, results.Table, 0), "- no result that meets the metric constraints")
-	contains(t, written(t, c.Labelled(file.Labels), results.LaTeX, 0), `opt & a\_1 (\%) & b (\%) \\`)
+	contains(t, tableText(t, c, results.CSV, 0), ",infeasible,", ",violates a constraint\n")
+	contains(t, tableText(t, c, results.Table, 0), "- no result that meets the metric constraints")
+	contains(t, tableText(t, c.Labelled(file.Labels), results.LaTeX, 0), `opt & a\_1 (\%) & b (\%) \\`)
 }
 
 const settledMethods = "method: grid\nrepeat: 3\nsettle: {within: 0.5}\nparameters: {m: {values: [0, 1], role: compare}, x: {values: [0, 9]}}"
@@ -218,12 +218,12 @@ func TestEarlyStoppingDoesNotHideAnEdge(t *testing.T) {
 		var rows []results.Row
 		for _, opt := range []string{"a", "b"} {
 			for i, acc := range c.acc {
-				if rows = append(rows, tried(acc, "opt", opt, "lr", int64(i+1))); acc < 0.5 {
+				if rows = append(rows, finishedRow(acc, "opt", opt, "lr", int64(i+1))); acc < 0.5 {
 					rows[len(rows)-1].Class = sweeps.ClassStopped
 				}
 			}
 		}
-		file := parsed(t, "method: grid\nparameters: {opt: {values: [a, b], role: "+c.role+"}, lr: {values: [1, 2, 3, 4, 5]}}", rows)
+		file := sweepFileFor(t, "method: grid\nparameters: {opt: {values: [a, b], role: "+c.role+"}, lr: {values: [1, 2, 3, 4, 5]}}", rows)
 		if answer := Conclude(file, rows).Answer; strings.Contains(answer, "edge") != c.edge {
 			t.Errorf("with the role %s and the results %v, the summary is\n%s", c.role, c.acc, answer)
 		}
@@ -236,11 +236,11 @@ func TestATieIsNotHeadlinedAsAWin(t *testing.T) {
 		for m, opt := range []string{"a", "b"} {
 			for lr := range int64(2) {
 				for seed, noise := range [][]float64{{0.01, -0.01, 0}, {-0.01, 0, 0.01}}[m] {
-					rows = append(rows, tried(0.5+gap*float64(m)-0.2*float64(lr)+noise, "opt", opt, "lr", lr, "seed", int64(seed)))
+					rows = append(rows, finishedRow(0.5+gap*float64(m)-0.2*float64(lr)+noise, "opt", opt, "lr", lr, "seed", int64(seed)))
 				}
 			}
 		}
-		file := parsed(t, "method: grid\nparameters: {opt: {values: [a, b], role: compare}, lr: {values: [0, 1]}, seed: {values: [0, 1, 2]}}\n", rows)
+		file := sweepFileFor(t, "method: grid\nparameters: {opt: {values: [a, b], role: compare}, lr: {values: [0, 1]}, seed: {values: [0, 1, 2]}}\n", rows)
 		contains(t, Conclude(file, rows).Headline(), want)
 	}
 }

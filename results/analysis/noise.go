@@ -11,22 +11,22 @@ import (
 	"swath/results"
 )
 
-// chance is the significance level of the tests that choose the model.
-const chance = 0.01
+// significanceLevel is the significance level of the tests that choose the model.
+const significanceLevel = 0.01
 
-// noise models how the trials of a configuration vary: a value is the configuration's mean, plus the shift of its seed, plus an error.
-type noise struct {
-	pooled, freedom float64 // the variance of the errors over all configurations, and its degrees of freedom
+// noiseModel models how the trials of a configuration vary: a value is the configuration's mean, plus the shift of its seed, plus an error.
+type noiseModel struct {
+	pooledVariance, freedom float64 // the variance of the errors over all configurations, and its degrees of freedom
 	// moderated is true if the variances differ. Then each is a mix of the configuration's own and its prior, as in Smyth (2004).
 	moderated bool
-	// floor is the variance that rounding alone causes. Rounded values are often equal by chance, which does not make them certain.
-	floor  float64
-	blocks *blocks // nil unless the seeds shift all configurations alike
+	// minVariance is the variance that rounding alone causes. Rounded values are often equal by chance, which does not make them certain.
+	minVariance float64
+	seedShifts  *seedShifts // nil unless the seeds shift all configurations alike
 }
 
 // fitNoise fits the model to configurations that have a result, the best first, and attaches it to them. seeds is the number of distinct seeds.
-func fitNoise(list []*Configuration, seeds int) *noise {
-	n := &noise{floor: roundingVariance(list)}
+func fitNoise(list []*Configuration, seeds int) *noiseModel {
+	n := &noiseModel{minVariance: roundingVariance(list)}
 	squares := 0.0
 	for _, s := range list {
 		s.noise = n
@@ -37,35 +37,35 @@ func fitNoise(list []*Configuration, seeds int) *noise {
 		}
 		squares, n.freedom = squares+s.squares, n.freedom+s.freedom
 	}
-	n.pooled = squares / n.freedom
-	n.block(list, seeds)
-	n.moderate(list)
+	n.pooledVariance = squares / n.freedom
+	n.fitSeedShifts(list, seeds)
+	n.moderateVariances(list)
 	return n
 }
 
-// identical reports whether configurations were repeated, and every repetition gave the same value.
-func (n *noise) identical() bool {
-	return n != nil && n.freedom > 0 && n.pooled == 0 && n.blocks == nil
+// hasIdenticalSeeds reports whether configurations were repeated, and every repetition gave the same value.
+func (n *noiseModel) hasIdenticalSeeds() bool {
+	return n != nil && n.freedom > 0 && n.pooledVariance == 0 && n.seedShifts == nil
 }
 
 // priorWeight is the number of degrees of freedom for which the prior of a moderated variance counts.
 const priorWeight = 2
 
-// of returns the variance of one trial of a configuration, and its degrees of freedom.
-func (n *noise) of(s *Configuration) (variance, freedom float64) {
+// varianceOf returns the variance of one trial of a configuration, and its degrees of freedom.
+func (n *noiseModel) varianceOf(s *Configuration) (variance, freedom float64) {
 	switch {
 	case !n.moderated:
-		return max(n.pooled, n.floor), n.freedom
+		return max(n.pooledVariance, n.minVariance), n.freedom
 	case s.freedom == 0: // a single trial may be of the noisy kind
-		return max(n.pooled, n.floor), priorWeight
+		return max(n.pooledVariance, n.minVariance), priorWeight
 	}
 	// Seeds that agree may have missed a bad run, but seeds that disagree prove the noise. So the prior can only raise a variance.
-	return max((priorWeight*s.prior+s.squares)/(priorWeight+s.freedom), s.squares/s.freedom, n.floor), priorWeight + s.freedom
+	return max((priorWeight*s.prior+s.squares)/(priorWeight+s.freedom), s.squares/s.freedom, n.minVariance), priorWeight + s.freedom
 }
 
 // roundingVariance returns the variance of the rounding error of numbers with as many decimals as the values have.
 func roundingVariance(list []*Configuration) float64 {
-	const mostPlaces = 15
+	const maxPlaces = 15
 	places := 0
 	for _, s := range list {
 		for _, v := range s.values {
@@ -73,27 +73,27 @@ func roundingVariance(list []*Configuration) float64 {
 			places = max(places, len(decimals))
 		}
 	}
-	step := max(math.Pow10(-places), math.Pow10(-mostPlaces)*math.Abs(float64(list[0].Mean)))
+	step := max(math.Pow10(-places), math.Pow10(-maxPlaces)*math.Abs(float64(list[0].Mean)))
 	return step * step / 12
 }
 
-// moderate gives each configuration its own variance if Bartlett's test rejects equal variances.
+// moderateVariances gives each configuration its own variance if Bartlett's test rejects equal variances.
 //
 // The prior is a pooled variance. A mean of log variances would be far too small, because in real sweeps, all seeds of some configurations
 // fail alike or reach the maximum. The worst quarter of the configurations is left out of the prior of the others, so that an unstable
 // configuration far behind does not hide the differences among the best.
-func (n *noise) moderate(list []*Configuration) {
+func (n *noiseModel) moderateVariances(list []*Configuration) {
 	var repeated []*Configuration
 	var weighted, inverse float64
 	for _, s := range list {
 		if s.freedom > 0 {
 			repeated, inverse = append(repeated, s), inverse+1/s.freedom
-			weighted += s.freedom * math.Log(max(s.squares/s.freedom, n.floor))
+			weighted += s.freedom * math.Log(max(s.squares/s.freedom, n.minVariance))
 		}
 	}
 	k := float64(len(repeated) - 1)
-	bartlett := (n.freedom*math.Log(n.pooled) - weighted) / (1 + (inverse-1/n.freedom)/3/k)
-	if k < 1 || !(bartlett > 0) || (distuv.ChiSquared{K: k}).Survival(bartlett) > chance {
+	bartlett := (n.freedom*math.Log(n.pooledVariance) - weighted) / (1 + (inverse-1/n.freedom)/3/k)
+	if k < 1 || !(bartlett > 0) || (distuv.ChiSquared{K: k}).Survival(bartlett) > significanceLevel {
 		return
 	}
 	n.moderated = true
@@ -103,16 +103,16 @@ func (n *noise) moderate(list []*Configuration) {
 		squares, freedom = squares+s.squares, freedom+s.freedom
 	}
 	for i, s := range repeated {
-		s.prior = n.pooled
+		s.prior = n.pooledVariance
 		if i < len(better) {
 			s.prior = squares / freedom
 		}
 	}
 }
 
-// blocks describes seeds that shift all configurations alike, as when the seed also selects the data split. The shifts cancel in differences.
-type blocks struct {
-	half float64 // of the confidence interval of the mean shift
+// seedShifts describes seeds that shift all configurations alike, as when the seed also selects the data split. The shifts cancel in differences.
+type seedShifts struct {
+	halfWidth float64 // of the confidence interval of the mean shift
 	// covariance is that of the estimated shifts, in units of the error variance. It is nil if all configurations ran with all seeds.
 	covariance *mat.SymDense
 }
@@ -120,11 +120,11 @@ type blocks struct {
 // maxBlocks limits the number of seeds for which shifts are estimated, because the cost is cubic.
 const maxBlocks = 128
 
-// block fits a two-way analysis of variance with seeds as blocks, and adopts it if the F-test finds the shifts significant. It then
+// fitSeedShifts fits a two-way analysis of variance with seeds as blocks, and adopts it if the F-test finds the shifts significant. It then
 // replaces the means by least-squares means, which differ only for configurations that lack some seeds.
-func (n *noise) block(list []*Configuration, seeds int) {
+func (n *noiseModel) fitSeedShifts(list []*Configuration, seeds int) {
 	freedom := n.freedom - float64(seeds-1)
-	if seeds < 2 || seeds > maxBlocks || freedom < 1 || n.pooled == 0 {
+	if seeds < 2 || seeds > maxBlocks || freedom < 1 || n.pooledVariance == 0 {
 		return
 	}
 	// These are the normal equations of the shifts after the means are eliminated. Adding 1 to each entry makes the shifts sum to zero.
@@ -151,20 +151,20 @@ func (n *noise) block(list []*Configuration, seeds int) {
 		return // some configurations share no seed with the others
 	}
 	explained := mat.Dot(&shifts, mat.NewVecDense(seeds, totals))
-	residual := max(n.pooled*n.freedom-explained, 0) / freedom
-	f := explained / float64(seeds-1) / max(residual, n.floor)
-	if !(f > 1) || !isFinite(f) || (distuv.F{D1: float64(seeds - 1), D2: freedom}).Survival(f) > chance {
+	residual := max(n.pooledVariance*n.freedom-explained, 0) / freedom
+	f := explained / float64(seeds-1) / max(residual, n.minVariance)
+	if !(f > 1) || !isFinite(f) || (distuv.F{D1: float64(seeds - 1), D2: freedom}).Survival(f) > significanceLevel {
 		return
 	}
-	b := &blocks{half: MeanOf(shifts.RawVector().Data, "").Half(1)}
+	b := &seedShifts{halfWidth: MeanOf(shifts.RawVector().Data, "").Half(1)}
 	if !balanced {
 		b.covariance = &mat.SymDense{}
 		if factors.InverseTo(b.covariance) != nil {
 			return
 		}
 	}
-	n.blocks = b
-	n.pooled = residual
+	n.seedShifts = b
+	n.pooledVariance = residual
 	n.freedom = freedom
 	all := 0.0
 	for _, s := range list {
@@ -173,7 +173,7 @@ func (n *noise) block(list []*Configuration, seeds int) {
 			shift += shifts.AtVec(a) / count
 		}
 		if len(s.seeds) != seeds {
-			s.Mean, s.last = s.Mean-NullFloat(shift), s.last-shift
+			s.Mean, s.lastMean = s.Mean-NullFloat(shift), s.lastMean-shift
 		}
 		s.squares, s.freedom = 0, 0
 		for i, a := range s.seeds {
@@ -188,7 +188,7 @@ func (n *noise) block(list []*Configuration, seeds int) {
 }
 
 // leverage returns what the estimated shifts add to the variance of a sum, in units of the error variance.
-func (b *blocks) leverage(n *noise, terms []term) float64 {
+func (b *seedShifts) leverage(n *noiseModel, terms []term) float64 {
 	if b.covariance == nil {
 		return 0
 	}

@@ -10,30 +10,30 @@ import (
 	"swath/sweeps/spec"
 )
 
-// notes returns the caveats that follow the summary's main sentences. To add one, add its method to the list.
-func (c *Conclusion) notes() (said []string) {
+// collectNotes returns the caveats that follow the summary's main sentences. To add one, add its method to the list.
+func (c *Conclusion) collectNotes() (notes []string) {
 	for _, note := range []func() string{
-		c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.repeatedSeed, c.luckySeeds, c.survivorsBehind, c.singleExtension,
-		c.misleadingRanks, c.crashed, c.failurePatterns, c.lastValues, c.edges, c.unfairEdges, c.unequalTuning,
-		c.stillImproving, c.missingResults,
+		c.inferredRolesNote, c.seedShiftsNote, c.unevenFoldsNote, c.identicalSeedsNote, c.repeatedSeedNote, c.prunedSeedsNote, c.survivorBiasNote, c.singleExtensionNote,
+		c.earlyRankNote, c.failedTrialNote, c.failurePatternsNote, c.lastValueWinnerNote, c.rangeEdgesNote, c.partEdgesNote, c.unequalTuningNote,
+		c.stillImprovingNote, c.missingResultsNote,
 	} {
 		if text := note(); text != "" {
-			said = append(said, text)
+			notes = append(notes, text)
 		}
 	}
-	return said
+	return notes
 }
 
-// inferredRoles reports the roles that swath inferred from the names of parameters.
-func (c *Conclusion) inferredRoles() string {
+// inferredRolesNote reports the roles that swath inferred from the names of parameters.
+func (c *Conclusion) inferredRolesNote() string {
 	var names, actions []string
-	for _, p := range c.roles.named {
+	for _, p := range c.roles.reportedRoles {
 		action := "averaged over "
 		if p.Role == spec.Separate {
 			action = "kept separate for each "
 		}
 		if !p.Stated {
-			names, actions = append(names, p.Name), append(actions, action+c.namer.called(p.Name))
+			names, actions = append(names, p.Name), append(actions, action+c.namer.displayName(p.Name))
 		}
 	}
 	if names == nil || c.For != "" {
@@ -42,63 +42,63 @@ func (c *Conclusion) inferredRoles() string {
 	return fmt.Sprintf("Results are %s (inferred from the name; to override, set `role: tune` on %s).", strings.Join(actions, " and "), strings.Join(names, " or "))
 }
 
-// sharedShifts explains why a configuration is significantly worse although its mean is inside the leader's interval.
-func (c *Conclusion) sharedShifts() string {
+// seedShiftsNote explains why a configuration is significantly worse although its mean is inside the leader's interval.
+func (c *Conclusion) seedShiftsNote() string {
 	if c.For != "" {
 		return ""
 	}
 	for _, part := range c.Each() {
-		if part.ranking.noise != nil && part.ranking.noise.blocks != nil && slices.ContainsFunc(part.compared, func(s *Configuration) bool { return !s.Rival && s.Behind < part.compared[0].CI }) {
-			return fmt.Sprintf("The intervals include the variation between %s, which cancels in comparisons.", c.repetitions())
+		if part.ranking.noise != nil && part.ranking.noise.seedShifts != nil && slices.ContainsFunc(part.feasible, func(s *Configuration) bool { return !s.Rival && s.Behind < part.feasible[0].CI }) {
+			return fmt.Sprintf("The intervals include the variation between %s, which cancels in comparisons.", c.repetitionsNoun())
 		}
 	}
 	return ""
 }
 
-// unevenFolds warns if the ranked configurations ran on different folds or seeds, or reports that their means are adjusted for that.
-func (c *Conclusion) unevenFolds() string {
-	if len(c.compared) < 2 || c.ranking.raced() {
+// unevenFoldsNote warns if the ranked configurations ran on different folds or seeds, or reports that their means are adjusted for that.
+func (c *Conclusion) unevenFoldsNote() string {
+	if len(c.feasible) < 2 || c.ranking.isRankedByRace() {
 		return ""
 	}
-	if b := c.ranking.noise.blocks; b != nil && b.covariance != nil {
-		return fmt.Sprintf("Means are adjusted for the %s that some configurations did not run.", c.repetitions())
+	if b := c.ranking.noise.seedShifts; b != nil && b.covariance != nil {
+		return fmt.Sprintf("Means are adjusted for the %s that some configurations did not run.", c.repetitionsNoun())
 	}
-	first := slices.Sorted(slices.Values(c.compared[0].seeds))
-	if len(c.Averaged) == 0 || !slices.ContainsFunc(c.compared, func(s *Configuration) bool { return !slices.Equal(slices.Sorted(slices.Values(s.seeds)), first) }) {
+	first := slices.Sorted(slices.Values(c.feasible[0].seeds))
+	if len(c.Averaged) == 0 || !slices.ContainsFunc(c.feasible, func(s *Configuration) bool { return !slices.Equal(slices.Sorted(slices.Values(s.seeds)), first) }) {
 		return ""
 	}
-	return fmt.Sprintf("The configurations ran with different %s, which may affect the ranking.", c.repetitions())
+	return fmt.Sprintf("The configurations ran with different %s, which may affect the ranking.", c.repetitionsNoun())
 }
 
-// repetitions names what the means are over.
-func (c *Conclusion) repetitions() string {
+// repetitionsNoun names what the means are over.
+func (c *Conclusion) repetitionsNoun() string {
 	if len(c.Averaged) == 0 {
 		return "seeds"
 	}
 	return c.namer.labels.Each(strings.Join(c.Averaged, ", ")) + " values"
 }
 
-func (c *Conclusion) identicalSeeds() string {
+func (c *Conclusion) identicalSeedsNote() string {
 	if c.ranking.ignoredSeeds {
 		return "The added seeds only repeated earlier results, so they are not counted. Check that the script uses the parameter seed."
 	}
-	if !c.ranking.noise.identical() {
+	if !c.ranking.noise.hasIdenticalSeeds() {
 		return ""
 	}
-	return fmt.Sprintf("All %s gave identical results, so the noise is unknown. Check that the script uses them.", c.repetitions())
+	return fmt.Sprintf("All %s gave identical results, so the noise is unknown. Check that the script uses them.", c.repetitionsNoun())
 }
 
-// repeatedSeed warns if a trial without a seed has exactly the result of a seeded trial of its configuration. swath cannot always read a
+// repeatedSeedNote warns if a trial without a seed has exactly the result of a seeded trial of its configuration. swath cannot always read a
 // script's default seed, so it may have added that seed again, and one run then counts twice.
-func (c *Conclusion) repeatedSeed() string {
+func (c *Conclusion) repeatedSeedNote() string {
 	unseeded := func(r results.Row) bool { _, has := r.Params[results.SeedParam]; return !has }
-	if c.ranking.ignoredSeeds || c.ranking.noise == nil || c.ranking.noise.freedom == 0 || c.ranking.noise.identical() || !slices.ContainsFunc(c.rows, unseeded) {
+	if c.ranking.ignoredSeeds || c.ranking.noise == nil || c.ranking.noise.freedom == 0 || c.ranking.noise.hasIdenticalSeeds() || !slices.ContainsFunc(c.rows, unseeded) {
 		return ""
 	}
 	withoutSeed := func(r *results.Row) string {
-		return c.roles.key(r.Params) + pointKey(r.Params, c.roles.besidesSeed()...)
+		return c.roles.configurationKey(r.Params) + pointKey(r.Params, c.roles.foldAndBudgetParams()...)
 	}
-	complete := func(r *results.Row) bool { _, ok := c.ranking.value(r); return ok && !r.Stopped() }
+	complete := func(r *results.Row) bool { _, ok := c.ranking.resultOf(r); return ok && !r.Stopped() }
 	originals := map[string]*results.Row{}
 	for i := range c.rows {
 		if r := &c.rows[i]; complete(r) && unseeded(*r) {
@@ -131,41 +131,41 @@ func (c *Conclusion) repeatedSeed() string {
 	return ""
 }
 
-// luckySeeds warns if early stopping judged the seeds of a configuration one by one.
-func (c *Conclusion) luckySeeds() string {
-	if c.Short || !slices.ContainsFunc(c.compared, func(s *Configuration) bool { return s.Stopped > 0 && s.survivors }) {
+// prunedSeedsNote warns if early stopping judged the seeds of a configuration one by one.
+func (c *Conclusion) prunedSeedsNote() string {
+	if c.Short || !slices.ContainsFunc(c.feasible, func(s *Configuration) bool { return s.Stopped > 0 && s.hasSurvivorBias }) {
 		return ""
 	}
 	return "Early stopping kept only the better seeds, so the means are optimistic."
 }
 
-// survivorsBehind explains why a configuration with a better mean is not the winner.
-func (c *Conclusion) survivorsBehind() string {
-	at := slices.IndexFunc(c.compared, (*Configuration).leadsBySurvivors)
+// survivorBiasNote explains why a configuration with a better mean is not the winner.
+func (c *Conclusion) survivorBiasNote() string {
+	at := slices.IndexFunc(c.feasible, (*Configuration).leadsBySurvivorBias)
 	if at < 0 || len(c.Tradeoffs) > 0 {
 		return ""
 	}
-	s := c.compared[at]
-	return fmt.Sprintf("The mean of %s is better, but cannot win, because it has only %s trials (%s).", c.name(s), s.Of(), s.Lost())
+	s := c.feasible[at]
+	return fmt.Sprintf("The mean of %s is better, but cannot win, because it has only %s trials (%s).", c.configurationLabel(s), s.Of(), s.Lost())
 }
 
-// singleExtension warns if the winner is one extended trial among means. SWEEP/best is the luckiest seed, on the easiest fold.
-func (c *Conclusion) singleExtension() string {
-	if len(c.compared) < 2 || c.compared[0].Count > 1 || c.compared[1].Count < 2 || len(c.Tradeoffs) > 0 {
+// singleExtensionNote warns if the winner is one extended trial among means. SWEEP/best is the luckiest seed, on the easiest fold.
+func (c *Conclusion) singleExtensionNote() string {
+	if len(c.feasible) < 2 || c.feasible[0].Count > 1 || c.feasible[1].Count < 2 || len(c.Tradeoffs) > 0 {
 		return ""
 	}
-	if r := rowAt(c.rows, c.compared[0].Trials[0]); r == nil || !r.Origin.Extends() {
+	if r := rowAt(c.rows, c.feasible[0].Trials[0]); r == nil || !r.Origin.Extends() {
 		return ""
 	}
 	return "The winner extends one selected trial, so its result is optimistic beside the means of the others."
 }
 
-// bestCrash returns the failed trial with the best value, if that value beats the leader. A script may crash after its last epoch.
-func (c *Conclusion) bestCrash(rows []results.Row) (found *results.Row) {
-	if len(c.compared) == 0 || len(c.Tradeoffs) > 0 {
+// findBestFailedTrial returns the failed trial with the best value, if that value beats the leader. A script may crash after its last epoch.
+func (c *Conclusion) findBestFailedTrial(rows []results.Row) (found *results.Row) {
+	if len(c.feasible) == 0 || len(c.Tradeoffs) > 0 {
 		return nil
 	}
-	leader := c.compared[0]
+	leader := c.feasible[0]
 	best := float64(leader.Mean)
 	for i := range rows {
 		r := &rows[i]
@@ -178,35 +178,35 @@ func (c *Conclusion) bestCrash(rows []results.Row) (found *results.Row) {
 	return found
 }
 
-func (c *Conclusion) crashed() string {
-	if c.crash == nil {
+func (c *Conclusion) failedTrialNote() string {
+	if c.bestFailedTrial == nil {
 		return ""
 	}
 	_, factor := c.namer.labels.Of(c.Metric)
 	return fmt.Sprintf("Trial %d reached %s %s and could have won, but it failed and is excluded.",
-		c.crash.Index, c.namer.called(c.Metric), results.FormatNumber(factor*c.crash.Best[c.Metric]))
+		c.bestFailedTrial.Index, c.namer.displayName(c.Metric), results.FormatNumber(factor*c.bestFailedTrial.Best[c.Metric]))
 }
 
 const byLastValue = "last value instead of best value"
 
-// lastValues warns if the last values of the trials give another winner than their best values. A noisy curve has a better best value
+// lastValueWinnerNote warns if the last values of the trials give another winner than their best values. A noisy curve has a better best value
 // than a smooth curve at the same level.
-func (c *Conclusion) lastValues() string {
-	if !c.peaks || c.Goal == "" || len(c.compared) < 2 || len(c.Tradeoffs) > 0 {
+func (c *Conclusion) lastValueWinnerNote() string {
+	if !c.bestDiffersFromLast || c.Goal == "" || len(c.feasible) < 2 || len(c.Tradeoffs) > 0 {
 		return ""
 	}
 	// The last value of a stopped trial is from the middle of its training.
-	leader := c.compared[0]
-	complete := slices.DeleteFunc(slices.Clone(c.compared), (*Configuration).hasOnlyStoppedTrials)
+	leader := c.feasible[0]
+	complete := slices.DeleteFunc(slices.Clone(c.feasible), (*Configuration).hasOnlyStoppedTrials)
 	if leader.hasOnlyStoppedTrials() {
 		return ""
 	}
 	winner := leaderByLastValue(complete, c.Goal)
 	_, factor := c.namer.labels.Of(c.Metric)
-	ahead, behind := results.FormatNumber(factor*winner.last), results.FormatNumber(factor*leader.last)
+	ahead, behind := results.FormatNumber(factor*winner.lastMean), results.FormatNumber(factor*leader.lastMean)
 	if ahead == behind {
 		return ""
 	}
 	return fmt.Sprintf("By "+byLastValue+", %s wins (%s vs. %s). To rank by it, set `metrics: [{name: %s, last: 1}]`.",
-		c.name(winner), ahead, behind, sweeps.Quoted(c.Metric))
+		c.configurationLabel(winner), ahead, behind, sweeps.Quoted(c.Metric))
 }

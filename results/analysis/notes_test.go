@@ -11,11 +11,11 @@ import (
 	"swath/sweeps"
 )
 
-// seeded returns three trials around a mean. params are names and values.
-func seeded(mean float64, params ...any) (rows []results.Row) {
+// rowsAroundMean returns three trials around a mean. params are names and values.
+func rowsAroundMean(mean float64, params ...any) (rows []results.Row) {
 	for seed := range int64(3) {
 		noise := 0.002 * math.Sin(1000*mean+float64(seed*seed)*mean*77)
-		rows = append(rows, tried(mean+noise, append(slices.Clone(params), "seed", seed)...))
+		rows = append(rows, finishedRow(mean+noise, append(slices.Clone(params), "seed", seed)...))
 	}
 	return rows
 }
@@ -23,7 +23,7 @@ func seeded(mean float64, params ...any) (rows []results.Row) {
 func TestNotes(t *testing.T) {
 	single := func(values ...float64) (rows []results.Row) {
 		for i, v := range values {
-			rows = append(rows, tried(v, "x", int64(i+1)))
+			rows = append(rows, finishedRow(v, "x", int64(i+1)))
 		}
 		return rows
 	}
@@ -49,13 +49,13 @@ func TestNotes(t *testing.T) {
 			}
 		}),
 			"All seeds gave identical results, so the noise is unknown. Check that the script uses them."},
-		"the default seed again": {[]results.Row{tried(0.81, "x", int64(1)), tried(0.83, "x", int64(1), "seed", int64(1)), tried(0.81, "x", int64(1), "seed", int64(2))},
+		"the default seed again": {[]results.Row{finishedRow(0.81, "x", int64(1)), finishedRow(0.83, "x", int64(1), "seed", int64(1)), finishedRow(0.81, "x", int64(1), "seed", int64(2))},
 			"Trials 0 and 2 have identical results. If seed 2 is the script's default, one run counts twice; exclude trial 2 with `swath discard`."},
-		"the same result in another configuration": {append(seeded(0.8, "x", int64(1)), tried(0.7, "x", int64(2)), tried(0.7, "x", int64(0), "seed", int64(1))), ""},
-		"a stopped seed": {with(slices.Concat(seeded(0.8, "x", int64(1)), seeded(0.7, "x", int64(2))), func(rows []results.Row) { rows[5].Class = sweeps.ClassStopped }),
+		"the same result in another configuration": {append(rowsAroundMean(0.8, "x", int64(1)), finishedRow(0.7, "x", int64(2)), finishedRow(0.7, "x", int64(0), "seed", int64(1))), ""},
+		"a stopped seed": {with(slices.Concat(rowsAroundMean(0.8, "x", int64(1)), rowsAroundMean(0.7, "x", int64(2))), func(rows []results.Row) { rows[5].Class = sweeps.ClassStopped }),
 			"Early stopping kept only the better seeds, so the means are optimistic."},
 	} {
-		found := concluded(t, "method: grid\n", c.rows)
+		found := conclusionOf(t, "method: grid\n", c.rows)
 		if got := strings.Join(found.Notes, " "); got != c.note || !strings.HasSuffix(found.Answer, c.note) {
 			t.Errorf("%s: the notes are %q, and the summary is %q", name, got, found.Answer)
 		}
@@ -66,8 +66,8 @@ func TestNotes(t *testing.T) {
 }
 
 func TestNoEdgeOfARangeThatTrialsDefine(t *testing.T) {
-	rows := []results.Row{tried(0.5, "drawn", 0.2), tried(0.6, "drawn", 0.3), tried(0.7, "drawn", 0.4)}
-	if notes := concluded(t, "method: random\ndefine_by_run: true\n", rows).Notes; len(notes) > 0 {
+	rows := []results.Row{finishedRow(0.5, "drawn", 0.2), finishedRow(0.6, "drawn", 0.3), finishedRow(0.7, "drawn", 0.4)}
+	if notes := conclusionOf(t, "method: random\ndefine_by_run: true\n", rows).Notes; len(notes) > 0 {
 		t.Errorf("the notes are %q", notes)
 	}
 }
@@ -77,28 +77,28 @@ func TestEdgeOfAContinuousRange(t *testing.T) {
 	var rows []results.Row
 	for range 40 {
 		lr, decay := math.Pow(10, -1-4*random.Float64()), random.Float64()
-		rows = append(rows, tried(math.Log(lr)-(decay-0.5)*(decay-0.5), "lr", lr, "decay", decay))
+		rows = append(rows, finishedRow(math.Log(lr)-(decay-0.5)*(decay-0.5), "lr", lr, "decay", decay))
 	}
-	c := Conclude(parsed(t, "method: random\nrun_cap: 40\nparameters: {lr: {min: 1e-5, max: 0.1, distribution: log_uniform_values}, decay: {min: 0.0, max: 1.0}}\n", rows), rows)
-	if len(c.atEdge) != 1 || c.atEdge[0].name != "lr" || c.atEdge[0].end != "upper" {
-		t.Errorf("at an edge are %+v, want the upper end of lr", c.atEdge)
+	c := Conclude(sweepFileFor(t, "method: random\nrun_cap: 40\nparameters: {lr: {min: 1e-5, max: 0.1, distribution: log_uniform_values}, decay: {min: 0.0, max: 1.0}}\n", rows), rows)
+	if len(c.rangeEdges) != 1 || c.rangeEdges[0].name != "lr" || c.rangeEdges[0].end != "upper" {
+		t.Errorf("at an edge are %+v, want the upper end of lr", c.rangeEdges)
 	}
 }
 
 func TestTheLargestSampleIsNoEdge(t *testing.T) {
-	rows := []results.Row{tried(0.5, "lr", 0.011), tried(0.6, "lr", 0.025), tried(0.7, "lr", 0.06), tried(0.8, "lr", 0.14)}
+	rows := []results.Row{finishedRow(0.5, "lr", 0.011), finishedRow(0.6, "lr", 0.025), finishedRow(0.7, "lr", 0.06), finishedRow(0.8, "lr", 0.14)}
 	for bound, want := range map[string]int{"0.3": 0, "0.15": 1} {
 		file := "method: random\nrun_cap: 4\nparameters: {lr: {min: 0.01, max: " + bound + ", distribution: log_uniform_values}}\n"
-		if c := Conclude(parsed(t, file, rows), rows); len(c.atEdge) != want {
-			t.Errorf("with the maximum %s, at an edge are %+v", bound, c.atEdge)
+		if c := Conclude(sweepFileFor(t, file, rows), rows); len(c.rangeEdges) != want {
+			t.Errorf("with the maximum %s, at an edge are %+v", bound, c.rangeEdges)
 		}
 	}
 }
 
 func TestLastValuesOfStoppedTrialsAreNotCompared(t *testing.T) {
-	rows := []results.Row{tried(0.9, "x", int64(1)), tried(0.8, "x", int64(2))}
+	rows := []results.Row{finishedRow(0.9, "x", int64(1)), finishedRow(0.8, "x", int64(2))}
 	rows[0].Class, rows[0].Metrics = sweeps.ClassStopped, map[string]float64{"acc": 0.3}
-	c := concluded(t, "method: grid\n", rows)
+	c := conclusionOf(t, "method: grid\n", rows)
 	if c.Configurations[0].Label != "x=1" || strings.Contains(c.Answer, "By last value") {
 		t.Errorf("the summary is %q", c.Answer)
 	}
@@ -109,30 +109,30 @@ func TestEdgeOfAPlainRangeIsJudgedOnTheScaleOfTheSearch(t *testing.T) {
 		var rows []results.Row
 		for i := range 33 {
 			exponent := -5 + float64(i)/8
-			rows = append(rows, tried(-math.Abs(exponent-optimum-0.01), "lr", math.Pow(10, exponent)))
+			rows = append(rows, finishedRow(-math.Abs(exponent-optimum-0.01), "lr", math.Pow(10, exponent)))
 		}
-		c := Conclude(parsed(t, "method: bayes\nrun_cap: 33\nparameters: {lr: {min: 1e-5, max: 0.1}}\n", rows), rows)
-		if len(c.atEdge) != want {
-			t.Errorf("with the optimum at 1e%v, at an edge are %+v", optimum, c.atEdge)
+		c := Conclude(sweepFileFor(t, "method: bayes\nrun_cap: 33\nparameters: {lr: {min: 1e-5, max: 0.1}}\n", rows), rows)
+		if len(c.rangeEdges) != want {
+			t.Errorf("with the optimum at 1e%v, at an edge are %+v", optimum, c.rangeEdges)
 		}
 	}
 }
 
 func TestSummaryNamesTheRule(t *testing.T) {
-	rows := []results.Row{tried(0.9, "x", int64(1)), tried(0.8, "x", int64(2))}
-	contains(t, concluded(t, "method: grid\nmetrics: [{name: acc, last: true}]\n", rows).Answer, "A trial's result is its last value.")
-	contains(t, concluded(t, "method: grid\nmetrics: [{name: acc, mean: true}]\n", rows).Answer, "A trial's result is the mean of all values.")
-	contains(t, concluded(t, "method: grid\nmetrics: [{name: acc, last: 5}]\n", rows).Answer, "A trial's result is the mean of the last 5 values.")
+	rows := []results.Row{finishedRow(0.9, "x", int64(1)), finishedRow(0.8, "x", int64(2))}
+	contains(t, conclusionOf(t, "method: grid\nmetrics: [{name: acc, last: true}]\n", rows).Answer, "A trial's result is its last value.")
+	contains(t, conclusionOf(t, "method: grid\nmetrics: [{name: acc, mean: true}]\n", rows).Answer, "A trial's result is the mean of all values.")
+	contains(t, conclusionOf(t, "method: grid\nmetrics: [{name: acc, last: 5}]\n", rows).Answer, "A trial's result is the mean of the last 5 values.")
 	rows[0].Metrics = map[string]float64{"acc": 0.85}
-	contains(t, concluded(t, "method: grid\n", rows).Answer, "A trial's result is its best value.")
+	contains(t, conclusionOf(t, "method: grid\n", rows).Answer, "A trial's result is its best value.")
 }
 
 func TestWinnerContradictsTheAverage(t *testing.T) {
 	var rows []results.Row
 	for i, mean := range []float64{0.85, 0.86, 0.80, 0.55, 0.75, 0.91} {
-		rows = append(rows, seeded(mean, "optimizer", []string{"adam", "sgd"}[i/3], "lr", []float64{0.001, 0.01, 0.1}[i%3])...)
+		rows = append(rows, rowsAroundMean(mean, "optimizer", []string{"adam", "sgd"}[i/3], "lr", []float64{0.001, 0.01, 0.1}[i%3])...)
 	}
-	c := concluded(t, "method: grid\n", rows)
+	c := conclusionOf(t, "method: grid\n", rows)
 	e := c.Effects[slices.IndexFunc(c.Effects, func(e Effect) bool { return e.Parameter == "optimizer" })]
 	contains(t, e.Sentence, "optimizer: adam is 0.", " better than sgd on average, but the parameters interact, and the best configuration has sgd")
 	if !e.Interacts || e.Levels[1].Best != c.Configurations[0].Mean {
@@ -145,26 +145,26 @@ func TestSeedsAreBlocks(t *testing.T) {
 	var rows []results.Row
 	for seed, level := range []float64{0.71, 0.78, 0.74, 0.81, 0.76} {
 		gain := 0.02 + 0.0004*float64(seed*3%5-2)
-		rows = append(rows, tried(level, "x", int64(0), "seed", int64(seed)), tried(level+gain, "x", int64(1), "seed", int64(seed)))
+		rows = append(rows, finishedRow(level, "x", int64(0), "seed", int64(seed)), finishedRow(level+gain, "x", int64(1), "seed", int64(seed)))
 	}
 	// The paired t-test: the gains have a standard deviation of 0.0004 × √2.5, and t is 2.776445 for 4 degrees of freedom.
-	c := concluded(t, "method: grid\n", rows)
+	c := conclusionOf(t, "method: grid\n", rows)
 	contains(t, c.Answer, "All other configurations are significantly worse. The intervals include the variation between seeds, which cancels in comparisons.")
 	worse := c.Configurations[1]
 	expect(t, "the interval of the gap", worse.BehindCI, 2.776445105*0.0004*math.Sqrt(2.5/5))
 	// More seeds for only one configuration add no pair, so the gap and its interval stay.
-	rows = append(rows, tried(0.5, "x", int64(1), "seed", int64(5)), tried(0.6, "x", int64(1), "seed", int64(6)))
-	again := concluded(t, "method: grid\n", rows).Configurations[1]
+	rows = append(rows, finishedRow(0.5, "x", int64(1), "seed", int64(5)), finishedRow(0.6, "x", int64(1), "seed", int64(6)))
+	again := conclusionOf(t, "method: grid\n", rows).Configurations[1]
 	expect(t, "the gap with unpaired seeds", again.Behind, 0.02)
 	expect(t, "its interval", again.BehindCI, float64(worse.BehindCI))
 }
 
 func TestUnstableConfigurationHidesNoWinner(t *testing.T) {
-	rows := slices.Concat(seeded(0.8, "x", int64(1)), seeded(0.9, "x", int64(2)))
+	rows := slices.Concat(rowsAroundMean(0.8, "x", int64(1)), rowsAroundMean(0.9, "x", int64(2)))
 	for seed, acc := range []float64{0.1512, 0.5533, 0.8471} {
-		rows = append(rows, tried(acc, "x", int64(3), "seed", int64(seed)))
+		rows = append(rows, finishedRow(acc, "x", int64(3), "seed", int64(seed)))
 	}
-	if c := concluded(t, "method: grid\n", rows); c.Configurations[1].Rival || c.Configurations[0].CI > 0.02 {
+	if c := conclusionOf(t, "method: grid\n", rows); c.Configurations[1].Rival || c.Configurations[0].CI > 0.02 {
 		t.Errorf("the summary is %q", c.Answer)
 	}
 }
@@ -173,9 +173,9 @@ func TestUnstableConfigurationHidesNoWinner(t *testing.T) {
 func TestGroupsAreComparedOnSharedCombinations(t *testing.T) {
 	var rows []results.Row
 	for i, mean := range []float64{0.7, 0.8, 0.9, 0.701, 0.801} {
-		rows = append(rows, seeded(mean, "batch", []int64{32, 512}[i/3], "width", int64(i%3))...)
+		rows = append(rows, rowsAroundMean(mean, "batch", []int64{32, 512}[i/3], "width", int64(i%3))...)
 	}
-	file := parsed(t, "method: grid\nrepeat: 3\nparameters: {batch: {values: [32, 512]}, width: {values: [0, 1, 2]}}\n", rows)
+	file := sweepFileFor(t, "method: grid\nrepeat: 3\nparameters: {batch: {values: [32, 512]}, width: {values: [0, 1, 2]}}\n", rows)
 	ask := func(agg string) sweeps.TrialGroups {
 		s, err := datasetFor(file, rows).Select(results.Question{GroupBy: "batch", Agg: agg})
 		if err != nil {
@@ -203,16 +203,16 @@ func TestOneSeedNeedsNoStatistics(t *testing.T) {
 			rows = append(rows, r)
 		}
 	}
-	file := parsed(t, "method: grid\nparameters: {x: {value: 1}}\n", rows)
-	contains(t, printed(t, file, rows, ReportOptions{}), ", one seed)")
+	file := sweepFileFor(t, "method: grid\nparameters: {x: {value: 1}}\n", rows)
+	contains(t, reportText(t, file, rows, ReportOptions{}), ", one seed)")
 	contains(t, Conclude(file, rows).Told()[0], "better than 0.01 (across 4 pairs)")
 }
 
 func TestMoreEpochsAreNotAdvisedForAModelThatOverfits(t *testing.T) {
 	for last, advised := range map[float64]bool{0.69: true, 0.4: false} {
-		rows := []results.Row{tried(0.5, "epochs", int64(5)), tried(0.6, "epochs", int64(10)), tried(0.7, "epochs", int64(20))}
+		rows := []results.Row{finishedRow(0.5, "epochs", int64(5)), finishedRow(0.6, "epochs", int64(10)), finishedRow(0.7, "epochs", int64(20))}
 		rows[2].Metrics = map[string]float64{"acc": last}
-		notes := concluded(t, "method: grid\n", rows).MainNotes()
+		notes := conclusionOf(t, "method: grid\n", rows).MainNotes()
 		if slices.Contains(notes, "Consider a wider range: epochs=20 (upper end).") != advised {
 			t.Errorf("the longest trial ends at %v, and the notes are %q", last, notes)
 		}
@@ -227,11 +227,11 @@ func TestEdgesWithLeadersOnTheBoundAreInOrderOfImportance(t *testing.T) {
 		if i >= 16 {
 			minor, major = 2, 1
 		}
-		rows = append(rows, tried(minor-2*major+0.01*random.Float64(), "a", minor, "b", major, "c", unused))
+		rows = append(rows, finishedRow(minor-2*major+0.01*random.Float64(), "a", minor, "b", major, "c", unused))
 	}
 	file := "method: bayes\nrun_cap: 24\nparameters: {a: {min: 1.0, max: 2.0}, b: {min: 1.0, max: 2.0}, c: {min: 1.0, max: 2.0}}\n"
-	edges := Conclude(parsed(t, file, rows), rows).atEdge
-	if want := []edge{{"b", "lower", 1.0}, {"a", "upper", 2.0}}; !slices.Equal(edges, want) {
+	edges := Conclude(sweepFileFor(t, file, rows), rows).rangeEdges
+	if want := []rangeEdge{{"b", "lower", 1.0}, {"a", "upper", 2.0}}; !slices.Equal(edges, want) {
 		t.Errorf("at an edge are %+v, want %+v", edges, want)
 	}
 }

@@ -12,17 +12,17 @@ import (
 // parameters, as [Report] prints them. rows are the dataset's trials, as [results.Dataset.Rows] returns them.
 func Brief(d *results.Dataset, rows []results.Row) string {
 	file := d.Source().File
-	found := Conclude(file, rows)
-	summary := found.Ranking().Summary(rows)
+	conclusion := Conclude(file, rows)
+	summary := conclusion.Ranking().Summary(rows)
 	b := bytes.NewBufferString(summary.Sentence() + "\n")
 	if len(file.Front()) == 0 {
-		if found.Table != nil {
-			b.WriteString(strings.Join(found.Table.Lines(0), "\n") + "\n")
+		if conclusion.Table != nil {
+			b.WriteString(strings.Join(conclusion.Table.Lines(0), "\n") + "\n")
 		}
-		lines, notes := found.reportResult(b, d, rows, summary, false)
+		lines, notes := conclusion.reportResult(b, d, rows, summary, false)
 		b.WriteString(FormatLines(slices.Concat(lines, notes)))
-	} else if len(found.Tradeoffs) > 0 {
-		b.WriteString(found.Headline())
+	} else if len(conclusion.Tradeoffs) > 0 {
+		b.WriteString(conclusion.Headline())
 	}
 	return strings.TrimSpace(strings.ReplaceAll(b.String(), "\n\n", "\n"))
 }

@@ -29,28 +29,28 @@ type OtherMetric struct {
 	OnTest bool              `json:"-"`
 }
 
-// reported has the metrics of a winner's trials.
-type reported struct {
-	trials    []map[string]float64
-	survivors bool
+// winnerMetrics has the metrics of a winner's trials.
+type winnerMetrics struct {
+	trials          []map[string]float64
+	hasSurvivorBias bool
 }
 
-// mostOthers limits the other metrics in a line or a table.
-const mostOthers = 5
+// maxOtherMetrics limits the other metrics in a line or a table.
+const maxOtherMetrics = 5
 
 // AddOthers gives each winner its other metrics. read visits the points of [sweeps.AtSelectedStep] of some trials.
 func (c *Conclusion) AddOthers(read func(trials []int64, visit func(trial int64, p sweeps.Point)) error) error {
-	if !c.tabulates() {
+	if !c.hasSingleObjective() {
 		return nil
 	}
 	values := map[int64]map[string]float64{}
 	for _, part := range c.Each() {
 		var trials []int64
-		trials, part.reported.survivors = part.resultTrials()
-		part.reported.trials, part.Catalog = nil, c.Catalog
+		trials, part.winnerMetrics.hasSurvivorBias = part.winnerTrials()
+		part.winnerMetrics.trials, part.Catalog = nil, c.Catalog
 		for _, index := range trials {
 			values[index] = map[string]float64{}
-			part.reported.trials = append(part.reported.trials, values[index])
+			part.winnerMetrics.trials = append(part.winnerMetrics.trials, values[index])
 		}
 	}
 	if len(values) > maxCurves {
@@ -65,7 +65,7 @@ func (c *Conclusion) AddOthers(read func(trials []int64, visit func(trial int64,
 		return err
 	}
 	for i, part := range c.Each() {
-		part.listOthers()
+		part.setOtherMetrics()
 		if c.Table != nil {
 			c.Table.Rows[i].Others = part.Others
 		}
@@ -73,14 +73,14 @@ func (c *Conclusion) AddOthers(read func(trials []int64, visit func(trial int64,
 	return nil
 }
 
-// resultTrials returns the trials behind the stated result of a part's winner, and whether seeds that did badly are missing.
-func (c *Conclusion) resultTrials() (trials []int64, survivors bool) {
+// winnerTrials returns the trials behind the stated result of a part's winner, and whether seeds that did badly are missing.
+func (c *Conclusion) winnerTrials() (trials []int64, survivors bool) {
 	if len(c.Configurations) == 0 || c.Configurations[0].Over > 0 {
 		return nil, false
 	}
-	runs := c.ranking.freshRuns()
+	runs := c.ranking.freshSeedRuns()
 	if runs == nil {
-		return c.Configurations[0].inMean, c.Configurations[0].survivors
+		return c.Configurations[0].trialsInMean, c.Configurations[0].hasSurvivorBias
 	}
 	for _, run := range runs {
 		survivors = survivors || run.diverged
@@ -93,17 +93,17 @@ func (c *Conclusion) resultTrials() (trials []int64, survivors bool) {
 	return trials, survivors
 }
 
-// estimateOf returns the mean of a metric over a winner's trials, in the unit of the metric's label.
-func (c *Conclusion) estimateOf(metric string) Estimate {
+// winnerMeanOf returns the mean of a metric over a winner's trials, in the unit of the metric's label.
+func (c *Conclusion) winnerMeanOf(metric string) Estimate {
 	_, factor := c.namer.labels.Of(metric)
 	var sample []float64
-	for _, values := range c.reported.trials {
+	for _, values := range c.winnerMetrics.trials {
 		if v, has := values[metric]; has {
 			sample = append(sample, factor*v)
 		}
 	}
 	e := MeanOf(sample, "trial")
-	if c.reported.survivors {
+	if c.winnerMetrics.hasSurvivorBias {
 		e.freedom = 0
 	}
 	return e
@@ -126,7 +126,7 @@ func (c *Conclusion) ConstrainedMetrics() (names []string) {
 func (c *Conclusion) LastMean(s *Configuration, metric string, factor float64) any {
 	var sample []float64
 	for i := range c.rows {
-		if v, has := c.rows[i].Metrics[metric]; has && slices.Contains(s.inMean, c.rows[i].Index) {
+		if v, has := c.rows[i].Metrics[metric]; has && slices.Contains(s.trialsInMean, c.rows[i].Index) {
 			sample = append(sample, v)
 		}
 	}
@@ -136,10 +136,10 @@ func (c *Conclusion) LastMean(s *Configuration, metric string, factor float64) a
 	return factor * MeanOf(sample, "trial").Value
 }
 
-// listOthers sets Others: the measured ones by relevance, and then the rest.
-func (c *Conclusion) listOthers() {
+// setOtherMetrics sets Others: the measured ones by relevance, and then the rest.
+func (c *Conclusion) setOtherMetrics() {
 	var measured, rest []string
-	for _, values := range c.reported.trials {
+	for _, values := range c.winnerMetrics.trials {
 		for name := range values {
 			switch {
 			case name == c.Metric:
@@ -152,8 +152,8 @@ func (c *Conclusion) listOthers() {
 	}
 	c.Others = nil
 	for _, name := range slices.Concat(sweeps.ByRelevance(measured), sweeps.ByRelevance(rest)) {
-		e := c.estimateOf(name)
-		o := OtherMetric{Metric: name, Label: c.namer.called(name), Mean: NullFloat(e.Value), CI: NullFloat(e.Half(1)), Count: e.N, Of: len(c.reported.trials)}
+		e := c.winnerMeanOf(name)
+		o := OtherMetric{Metric: name, Label: c.namer.displayName(name), Mean: NullFloat(e.Value), CI: NullFloat(e.Half(1)), Count: e.N, Of: len(c.winnerMetrics.trials)}
 		o.Kind, o.OnTest = c.Catalog.Kind(name), c.Catalog.Info(name).OnTest || sweeps.IsTestScore(name)
 		o.Text = MeanText(e.Value, e.Half(1))
 		if o.Count < o.Of {
@@ -189,8 +189,8 @@ func (o OtherMetric) isOtherScore() bool {
 	return o.isMeasured() && !o.isTestScore() && sweeps.Relevance(o.Metric) > 0
 }
 
-// othersWhere formats some of the other metrics as "name value".
-func (c *Conclusion) othersWhere(wanted func(OtherMetric) bool) (texts []string) {
+// formatOtherMetrics formats some of the other metrics as "name value".
+func (c *Conclusion) formatOtherMetrics(wanted func(OtherMetric) bool) (texts []string) {
 	for _, o := range c.Others {
 		if wanted(o) {
 			texts = append(texts, o.Label+" "+o.Text)
@@ -201,28 +201,28 @@ func (c *Conclusion) othersWhere(wanted func(OtherMetric) bool) (texts []string)
 
 // Settings returns the numbers that a winner printed before training; empty for none.
 func (c *Conclusion) Settings() string {
-	return plural.Few(c.othersWhere(func(o OtherMetric) bool { return o.Kind == sweeps.MetricSetting }), 2*mostOthers)
+	return plural.Few(c.formatOtherMetrics(func(o OtherMetric) bool { return o.Kind == sweeps.MetricSetting }), 2*maxOtherMetrics)
 }
 
 // OtherLines returns a line with the most relevant other metrics for each winner. Of many winners, only the first gets one, so that the
 // summary fits on a screen.
 func (c *Conclusion) OtherLines() (lines []string) {
-	const mostWinners = 3
+	const maxWinners = 3
 	winners := c.Each()
-	if len(winners) > mostWinners {
+	if len(winners) > maxWinners {
 		winners = winners[:1]
 	}
 	for _, part := range winners {
-		each := part.othersWhere(OtherMetric.isMeasured)
+		each := part.formatOtherMetrics(OtherMetric.isMeasured)
 		head := "at the selected step"
 		if part.Label != "" {
 			head = part.Label + ", " + head
 		}
-		if len(part.reported.trials) > 1 {
-			head += ", mean over " + part.over()
+		if len(part.winnerMetrics.trials) > 1 {
+			head += ", mean over " + part.averagedOverLabel()
 		}
 		if each != nil {
-			lines = append(lines, tabular.Clean(head+": "+plural.Few(each, mostOthers+1)))
+			lines = append(lines, tabular.Clean(head+": "+plural.Few(each, maxOtherMetrics+1)))
 		}
 	}
 	return lines
@@ -232,19 +232,19 @@ func (c *Conclusion) OtherLines() (lines []string) {
 // no rows if there are no other metrics.
 func (c *Conclusion) OtherCells() (head []string, rows [][]string, caption string) {
 	names := c.OtherNames()
-	names = names[:min(len(names), 2*mostOthers)]
+	names = names[:min(len(names), 2*maxOtherMetrics)]
 	if len(names) == 0 {
 		return nil, nil, ""
 	}
 	head = []string{"winner"}
 	for _, name := range names {
-		head = append(head, c.namer.called(name))
+		head = append(head, c.namer.displayName(name))
 	}
 	for _, part := range c.Each() {
 		if len(part.Others) == 0 {
 			continue
 		}
-		row := []string{cmp.Or(part.Label, part.name(part.Configurations[0]))}
+		row := []string{cmp.Or(part.Label, part.configurationLabel(part.Configurations[0]))}
 		for _, name := range names {
 			cell := emptyCell
 			if i := slices.IndexFunc(part.Others, func(o OtherMetric) bool { return o.Metric == name }); i >= 0 {
@@ -254,18 +254,18 @@ func (c *Conclusion) OtherCells() (head []string, rows [][]string, caption strin
 		}
 		rows = append(rows, row)
 	}
-	return head, rows, othersCaption(c.Each(), "other metrics")
+	return head, rows, otherMetricsCaption(c.Each(), "other metrics")
 }
 
-// othersCaption says what the other metrics of some winners are.
-func othersCaption(winners []*Conclusion, what string) string {
+// otherMetricsCaption says what the other metrics of some winners are.
+func otherMetricsCaption(winners []*Conclusion, what string) string {
 	var objectives []string
 	for _, w := range winners {
-		objectives = append(objectives, w.namer.called(w.Metric))
+		objectives = append(objectives, w.namer.displayName(w.Metric))
 	}
 	by := strings.Join(slices.Compact(slices.Sorted(slices.Values(objectives))), " or ")
 	text := fmt.Sprintf("Configurations and steps are selected by %s. Single values of %s.", by, what)
-	if slices.ContainsFunc(winners, func(w *Conclusion) bool { return len(w.reported.trials) > 1 }) {
+	if slices.ContainsFunc(winners, func(w *Conclusion) bool { return len(w.winnerMetrics.trials) > 1 }) {
 		text = fmt.Sprintf("Configurations and steps are selected by %s. Means of %s, with 95%% confidence intervals.", by, what)
 	}
 	if slices.Contains(objectives, what) {
@@ -286,33 +286,33 @@ func TableOf(metric string, goal sweeps.Goal, names []string, summaries []*Concl
 	} else {
 		for i, c := range summaries {
 			row := PartRow{For: "sweep " + names[i], Label: "sweep=" + names[i], Method: names[i], Values: sweeps.Params{"sweep": names[i]}, Others: c.Others}
-			if len(c.reported.trials) > 0 {
+			if len(c.winnerMetrics.trials) > 0 {
 				s := c.Configurations[0]
-				row.Configuration = c.name(s)
+				row.Configuration = c.configurationLabel(s)
 				row.Params = s.Params
 				row.BestTrial = s.BestTrial
-				row.tuned = c.Names
-				row.Fresh = c.ranking.freshRuns() != nil
+				row.tunedParams = c.Names
+				row.Fresh = c.ranking.freshSeedRuns() != nil
 				row.Configurations = count(c.Tried(), func(tried Tried) bool { return tried.feasible })
 			}
 			t.Rows = append(t.Rows, row)
 		}
 	}
-	t.metric = first.namer.called(metric)
+	t.metric = first.namer.displayName(metric)
 	t.unit = first.namer.labels[metric].Unit
-	t.other = true
-	t.Caption = othersCaption(winners, first.namer.called(metric))
+	t.isOtherMetric = true
+	t.Caption = otherMetricsCaption(winners, first.namer.displayName(metric))
 	var measured []measuredRow
 	for i, w := range winners {
 		r := &t.Rows[i]
-		e := w.estimateOf(metric)
+		e := w.winnerMeanOf(metric)
 		unknown := NullFloat(math.NaN())
 		r.Mean = unknown
 		r.CI = unknown
 		r.Difference = unknown
 		r.DifferenceCI = unknown
 		r.Notes = nil
-		switch of := len(w.reported.trials); {
+		switch of := len(w.winnerMetrics.trials); {
 		case r.Verdict == PartInfeasible:
 			r.Notes = []string{"violates a constraint"}
 			continue
@@ -368,7 +368,7 @@ func compareRows(rows []measuredRow, goal sweeps.Goal) {
 		case goal == "":
 		case e.Value == 0:
 			r.Verdict = PartBest
-		case e.significant(TunedComparisons(len(rows))):
+		case e.isSignificant(TunedComparisons(len(rows))):
 			r.Verdict = PartWorse
 		default:
 			r.Verdict = PartUndecided

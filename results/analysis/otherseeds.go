@@ -10,7 +10,7 @@ import (
 // OtherSeeds returns the trials whose models can stand in for that of a trial, the best first. They have a result, and the same
 // configuration, fold and length.
 func (r Ranking) OtherSeeds(index int64) (indices []int64) {
-	p := r.whole
+	p := r.root
 	trial := rowAt(p.rows, index)
 	if trial == nil {
 		return nil

@@ -13,52 +13,52 @@ import (
 // partRanking ranks the configurations of one part of a sweep, such as one dataset. That of a sweep with several parts has only
 // these parts and the counts of trials. A summary names the configurations, but changes no order or result.
 type partRanking struct {
-	file       *spec.Spec
-	rows       []results.Row
-	roles      roles
-	metric     string
-	goal       sweeps.Goal        // empty if the metric has none; there are then only means
-	objectives []sweeps.Objective // nil unless there are several
-	averaged   []string           // the parameters that are averaged over, other than the seed
-	at         map[int64]float64  // values at one step, by trial, which count instead of the results
+	file           *spec.Spec
+	rows           []results.Row
+	roles          roles
+	metric         string
+	goal           sweeps.Goal        // empty if the metric has none; there are then only means
+	objectives     []sweeps.Objective // nil unless there are several
+	averagedParams []string           // the parameters that are averaged over, other than the seed
+	valuesAtStep   map[int64]float64  // values at one step, by trial, which count instead of the results
 
 	parts          []*partRanking
 	configurations []*Configuration // the best first, then those that violate a metric constraint, then those without a result
 	feasible       []*Configuration // those with a result that meet the metric constraints; after settling, only those that can win
 	front          []*Configuration // the Pareto front, if there are several objectives
-	noise          *noise           // nil without a result
+	noise          *noiseModel      // nil without a result
 
 	race       *race            // nil unless settling has added trials
 	beforeRace []*Configuration // the configurations before adoptRace replaced them; nil if it has not
 	overtaken  bool             // a later extension has beaten the winner of the race
 
-	stopped      int     // trials that were stopped early
-	allStopped   bool    // all trials with a result were stopped early, so their values count
-	ahead        int     // stopped trials that count, because they had already beaten the complete ones
-	commonStep   int64   // the last step that all trials reached, if some were stopped early; else 0
-	budget       float64 // the largest budget with a result in a multi-fidelity search
-	peaks        bool    // the best value of some trial is not its last value
-	ignoredSeeds bool    // added seeds only copied the results of folds
+	stoppedCount        int     // trials that were stopped early
+	allStopped          bool    // all trials with a result were stopped early, so their values count
+	rankedStoppedCount  int     // stopped trials that count, because they had already beaten the complete ones
+	commonStep          int64   // the last step that all trials reached, if some were stopped early; else 0
+	budget              float64 // the largest budget with a result in a multi-fidelity search
+	bestDiffersFromLast bool    // the best value of some trial is not its last value
+	ignoredSeeds        bool    // added seeds only copied the results of folds
 }
 
 // rank ranks the trials of a sweep, or of one of its parts, by a metric.
 func rank(metric string, file *spec.Spec, rows []results.Row, r roles) *partRanking {
 	p := newPartRanking(metric, file, rows, r)
-	if parts := r.split(rows); parts != nil {
+	if parts := r.splitIntoParts(rows); parts != nil {
 		for _, part := range parts {
 			p.parts = append(p.parts, rank(metric, file, part, r))
 		}
 		p.orderParts()
 		return p
 	}
-	p.configurations = p.candidates(p.findRace(r.latest(rows)))
+	p.configurations = p.rankCandidates(p.findRace(r.dropSupersededTrials(rows)))
 	valued := withResult(p.configurations)
 	if len(valued) == 0 {
 		return p
 	}
 	p.feasible = slices.DeleteFunc(slices.Clone(valued), func(s *Configuration) bool { return s.Over > 0 })
 	if p.goal != "" {
-		compare(valued, p.goal, len(valued)-1, count(p.configurations, (*Configuration).pruned))
+		compareWithLeader(valued, p.goal, len(valued)-1, count(p.configurations, (*Configuration).isPruned))
 		p.findFront()
 		p.adoptRace()
 		p.addOtherTrials()
@@ -68,7 +68,7 @@ func rank(metric string, file *spec.Spec, rows []results.Row, r roles) *partRank
 
 // newPartRanking returns a ranking that has counted its trials, but has no configurations yet.
 func newPartRanking(metric string, file *spec.Spec, rows []results.Row, r roles) *partRanking {
-	p := &partRanking{file: file, rows: rows, roles: r, metric: metric, goal: results.GoalsOf(file)[metric], averaged: r.ofRole(spec.Average)}
+	p := &partRanking{file: file, rows: rows, roles: r, metric: metric, goal: results.GoalsOf(file)[metric], averagedParams: r.namesWithRole(spec.Average)}
 	if objectives := file.Objectives(); len(objectives) > 1 {
 		p.objectives = objectives
 	}
@@ -76,39 +76,39 @@ func newPartRanking(metric string, file *spec.Spec, rows []results.Row, r roles)
 	return p
 }
 
-// without ranks the trials again, without the configurations that have the given keys.
-func (p *partRanking) without(keys map[string]bool) *partRanking {
-	rest := slices.DeleteFunc(slices.Clone(p.rows), func(r results.Row) bool { return keys[p.roles.key(r.Params)] })
+// rerankWithout ranks the trials again, without the configurations that have the given keys.
+func (p *partRanking) rerankWithout(keys map[string]bool) *partRanking {
+	rest := slices.DeleteFunc(slices.Clone(p.rows), func(r results.Row) bool { return keys[p.roles.configurationKey(r.Params)] })
 	return rank(p.metric, p.file, rest, p.roles)
 }
 
-// atStep ranks the configurations by the trials' values at a step that all of them reached, so trials that were stopped early count.
-func (p *partRanking) atStep(values map[int64]float64) *partRanking {
-	early := &partRanking{file: p.file, roles: p.roles, metric: p.metric, goal: p.goal, at: values, allStopped: true}
+// rerankAtStep ranks the configurations by the trials' values at a step that all of them reached, so trials that were stopped early count.
+func (p *partRanking) rerankAtStep(values map[int64]float64) *partRanking {
+	early := &partRanking{file: p.file, roles: p.roles, metric: p.metric, goal: p.goal, valuesAtStep: values, allStopped: true}
 	early.configurations = early.rankConfigurations(p.rows)
 	return early
 }
 
-// each returns the parts, or p itself if there are none.
-func (p *partRanking) each() []*partRanking {
+// partsOrSelf returns the parts, or p itself if there are none.
+func (p *partRanking) partsOrSelf() []*partRanking {
 	if p.parts != nil {
 		return p.parts
 	}
 	return []*partRanking{p}
 }
 
-// unpromoted reports whether a multi-fidelity search gave the trial a smaller budget than its best trials.
-func (p *partRanking) unpromoted(r *results.Row) bool { return p.roles.budget(r) < p.budget }
+// isUnpromoted reports whether a multi-fidelity search gave the trial a smaller budget than its best trials.
+func (p *partRanking) isUnpromoted(r *results.Row) bool { return p.roles.budget(r) < p.budget }
 
 // countTrials counts the trials that were stopped early, and finds how far the trials trained.
 func (p *partRanking) countTrials() {
 	complete := false
 	for i := range p.rows {
 		r := &p.rows[i]
-		_, ok := p.value(r)
+		_, ok := p.resultOf(r)
 		switch {
 		case r.Stopped():
-			p.stopped++
+			p.stoppedCount++
 			isShortest := p.commonStep == 0 || r.Reached < p.commonStep
 			if ok && isShortest {
 				p.commonStep = r.Reached
@@ -117,14 +117,14 @@ func (p *partRanking) countTrials() {
 			complete, p.budget = true, max(p.budget, p.roles.budget(r))
 		}
 	}
-	p.allStopped = !complete && p.stopped > 0
+	p.allStopped = !complete && p.stoppedCount > 0
 }
 
-// value returns the trial's result: the best value of a metric with a goal, the last value of another one.
-func (p *partRanking) value(r *results.Row) (float64, bool) {
-	if p.at != nil {
+// resultOf returns the trial's result: the best value of a metric with a goal, the last value of another one.
+func (p *partRanking) resultOf(r *results.Row) (float64, bool) {
+	if p.valuesAtStep != nil {
 		_, ok := r.Result(p.metric)
-		v, has := p.at[r.Index]
+		v, has := p.valuesAtStep[r.Index]
 		return v, ok && has && isFinite(v)
 	}
 	if p.goal != "" {
@@ -150,7 +150,7 @@ func (p *partRanking) findFront() {
 		}
 	}
 	// A mean of surviving seeds may be on the front, but cannot remove a complete configuration from it. Those are ranked first.
-	complete := count(p.feasible, func(s *Configuration) bool { return !s.survivors })
+	complete := count(p.feasible, func(s *Configuration) bool { return !s.hasSurvivorBias })
 	front := slices.Concat(sweeps.Fronts(costs, 1)...)
 	if complete < len(costs) {
 		front = append(slices.Concat(sweeps.Fronts(costs[:complete], 1)...), slices.DeleteFunc(front, func(i int) bool { return i < complete })...)
@@ -161,9 +161,9 @@ func (p *partRanking) findFront() {
 	}
 }
 
-// problem identifies a part's values of the separate parameters, without the compared ones.
-func (p *partRanking) problem() string {
-	return pointKey(p.rows[0].Params, p.roles.ofRole(spec.Separate)...)
+// problemKey identifies a part's values of the separate parameters, without the compared ones.
+func (p *partRanking) problemKey() string {
+	return pointKey(p.rows[0].Params, p.roles.namesWithRole(spec.Separate)...)
 }
 
 // orderParts puts the parts of a problem together, the best first.
@@ -173,16 +173,16 @@ func (p *partRanking) orderParts() {
 	}
 	keys := map[*partRanking][]float64{}
 	for _, part := range p.parts {
-		keys[part] = part.winner().key
+		keys[part] = part.winner().sortKey
 		if keys[part] == nil {
 			keys[part] = []float64{math.Inf(1)}
 		}
 	}
-	problems := groupBy(p.parts, (*partRanking).problem)
+	problems := groupBy(p.parts, (*partRanking).problemKey)
 	for _, parts := range problems {
 		slices.SortStableFunc(parts, func(a, b *partRanking) int { return slices.Compare(keys[a], keys[b]) })
 	}
-	separate := p.roles.ofRole(spec.Separate)
+	separate := p.roles.namesWithRole(spec.Separate)
 	slices.SortStableFunc(problems, func(a, b []*partRanking) int {
 		return compareParams(a[0].rows[0].Params, b[0].rows[0].Params, separate)
 	})

@@ -28,7 +28,7 @@ func (c *Conclusion) concludeParts() {
 		part.conclude()
 		c.Parts = append(c.Parts, part)
 	}
-	if c.tabulates() {
+	if c.hasSingleObjective() {
 		c.compareParts()
 	}
 	c.joinParts()
@@ -38,7 +38,7 @@ func (c *Conclusion) concludeParts() {
 func (c *Conclusion) joinParts() {
 	c.Configurations = nil
 	c.Tradeoffs = nil
-	c.compared = nil
+	c.feasible = nil
 	for _, part := range c.Parts {
 		for _, s := range part.Configurations {
 			copied := *s // the copy's name includes the separate parameters
@@ -47,14 +47,14 @@ func (c *Conclusion) joinParts() {
 				c.Tradeoffs = append(c.Tradeoffs, &copied)
 			}
 		}
-		c.peaks, c.Adaptive = c.peaks || part.peaks, c.Adaptive || part.Adaptive
+		c.bestDiffersFromLast, c.Adaptive = c.bestDiffersFromLast || part.bestDiffersFromLast, c.Adaptive || part.Adaptive
 	}
-	c.Names, c.Count = append([]string{}, c.varying()...), len(c.Configurations)
-	c.nameListed()
+	c.Names, c.Count = append([]string{}, c.findVaryingParams()...), len(c.Configurations)
+	c.nameListedConfigurations()
 	c.collectEffects()
 	if len(withResult(c.Configurations)) > 0 {
-		c.Table = c.tabulate()
-		c.say()
+		c.Table = c.buildPartsTable()
+		c.composeText()
 	}
 }
 
@@ -64,10 +64,10 @@ func (c *Conclusion) collectEffects() {
 		return
 	}
 	c.Effects, c.Unclear = []Effect{}, nil
-	for _, part := range c.Parts[:min(len(c.Parts), mostParts)] {
+	for _, part := range c.Parts[:min(len(c.Parts), maxParts)] {
 		for _, e := range part.Effects {
 			e.For = part.For
-			e.Sentence = part.told(&e)
+			e.Sentence = part.effectSentence(&e)
 			c.Effects = append(c.Effects, e)
 		}
 		for _, name := range part.Unclear {
@@ -81,42 +81,42 @@ func (c *Conclusion) collectEffects() {
 	})
 }
 
-// mostParts limits the parts that the text covers.
-const mostParts = 12
+// maxParts limits the parts that the text covers.
+const maxParts = 12
 
 // partSentences names the Pareto front of each part.
-func (c *Conclusion) partSentences() (said []string) {
+func (c *Conclusion) partSentences() (sentences []string) {
 	single := false
-	for _, part := range c.Parts[:min(len(c.Parts), mostParts)] {
-		if part.lead == "" {
-			said = append(said, part.prefixed("No trial has a result."))
+	for _, part := range c.Parts[:min(len(c.Parts), maxParts)] {
+		if part.leadSentence == "" {
+			sentences = append(sentences, part.withPartPrefix("No trial has a result."))
 			continue
 		}
-		said = append(said, part.prefixed(part.lead))
+		sentences = append(sentences, part.withPartPrefix(part.leadSentence))
 		for _, remark := range part.remarks {
-			if remark == oneSeed {
+			if remark == oneSeedSentence {
 				single = true
 			} else {
-				said = append(said, remark)
+				sentences = append(sentences, remark)
 			}
 		}
 	}
-	if more := len(c.Parts) - mostParts; more > 0 {
-		said = append(said, fmt.Sprintf("%d more values of %s are not shown.", more, strings.Join(c.Separate(), ", ")))
+	if more := len(c.Parts) - maxParts; more > 0 {
+		sentences = append(sentences, fmt.Sprintf("%d more values of %s are not shown.", more, strings.Join(c.Separate(), ", ")))
 	}
 	if single {
-		said = append(said, oneSeed)
+		sentences = append(sentences, oneSeedSentence)
 	}
-	return said
+	return sentences
 }
 
-// prefixed returns a sentence about a part with the name of the part: "For dataset=mnist, no trial has a result."
-func (c *Conclusion) prefixed(sentence string) string {
+// withPartPrefix returns a sentence about a part with the name of the part: "For dataset=mnist, no trial has a result."
+func (c *Conclusion) withPartPrefix(sentence string) string {
 	return "For " + c.Label + ", " + strings.ToLower(sentence[:1]) + sentence[1:]
 }
 
 // partNotes returns the notes of the parts. A note that several parts share is said once, and the table has the edges of ranges.
-func (c *Conclusion) partNotes() (said []string) {
+func (c *Conclusion) partNotes() (notes []string) {
 	type note struct {
 		part *Conclusion
 		text string
@@ -124,31 +124,31 @@ func (c *Conclusion) partNotes() (said []string) {
 	var all []note
 	for _, part := range c.Parts {
 		for _, text := range part.Notes {
-			if c.Table == nil || text != part.edges() {
+			if c.Table == nil || text != part.rangeEdgesNote() {
 				all = append(all, note{part, text})
 			}
 		}
 	}
 	groups := groupBy(all, func(n note) string { return n.text })
-	for _, same := range groups[:min(len(groups), mostParts)] {
+	for _, same := range groups[:min(len(groups), maxParts)] {
 		if len(same) == len(c.Parts) {
-			said = append(said, same[0].text)
+			notes = append(notes, same[0].text)
 			continue
 		}
 		names := make([]string, len(same))
 		for i, n := range same {
 			names[i] = n.part.Label
 		}
-		said = append(said, (&Conclusion{Label: abridged(names)}).prefixed(same[0].text))
+		notes = append(notes, (&Conclusion{Label: joinFirstFew(names)}).withPartPrefix(same[0].text))
 	}
-	if more := len(groups) - mostParts; more > 0 {
-		said = append(said, fmt.Sprintf("The parts have %s, which `--json` lists.", plural.Count(more, "more note")))
+	if more := len(groups) - maxParts; more > 0 {
+		notes = append(notes, fmt.Sprintf("The parts have %s, which `--json` lists.", plural.Count(more, "more note")))
 	}
-	return said
+	return notes
 }
 
-// abridged lists the first few items, and counts the others.
-func abridged(items []string) string {
+// joinFirstFew lists the first few items, and counts the others.
+func joinFirstFew(items []string) string {
 	const shown = 3
 	if len(items) <= shown+1 {
 		return strings.Join(items, "; ")
@@ -158,9 +158,9 @@ func abridged(items []string) string {
 
 // MainEffects returns the sentences about effects, unless there are parts and so many sentences that they would bury the table.
 func (c *Conclusion) MainEffects() []string {
-	const most = 4
-	if told := c.Told(); c.Table == nil || (len(told) <= most && c.Compared() == nil) {
-		return told
+	const maxSentences = 4
+	if sentences := c.Told(); c.Table == nil || (len(sentences) <= maxSentences && c.Compared() == nil) {
+		return sentences
 	}
 	return nil
 }

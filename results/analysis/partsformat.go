@@ -30,8 +30,8 @@ var (
 	}
 )
 
-// leads reports whether a paper would print the row in bold: it is the best, or its known interval includes the best.
-func (r *PartRow) leads() bool {
+// isBestOrContender reports whether a paper would print the row in bold: it is the best, or its known interval includes the best.
+func (r *PartRow) isBestOrContender() bool {
 	return r.Verdict == PartBest || (r.Verdict == PartUndecided && isFinite(float64(r.DifferenceCI)))
 }
 
@@ -41,21 +41,21 @@ func (r *PartRow) marks(bold bool) (marks string) {
 	case bold:
 	case r.Verdict == PartBest:
 		marks = bestMark
-	case r.leads():
+	case r.isBestOrContender():
 		marks = undecidedMark
 	}
 	for _, kind := range caveatKinds {
-		if r.caveats(kind) != nil {
+		if r.caveatTexts(kind) != nil {
 			marks += caveatMarks[kind]
 		}
 	}
 	return marks
 }
 
-// layout returns the columns of the table. The cells are clean text.
-func (t *PartsTable) layout(bold, matrix bool) []results.TextColumn {
+// columns returns the columns of the table. The cells are clean text.
+func (t *PartsTable) columns(bold, matrix bool) []results.TextColumn {
 	if matrix {
-		return t.matrix(bold)
+		return t.matrixColumns(bold)
 	}
 	var columns []results.TextColumn
 	add := func(column tabular.Column, cell func(i int, r *PartRow) string) {
@@ -69,20 +69,20 @@ func (t *PartsTable) layout(bold, matrix bool) []results.TextColumn {
 	}
 	var means []string
 	var differences []string
-	for _, rows := range t.problems() { // problems may have different scales
-		means = append(means, meansOf(rows)...)
+	for _, rows := range t.rowsByProblem() { // problems may have different scales
+		means = append(means, formatRowMeans(rows)...)
 		differences = append(differences, formatColumn(rows, results.FormatDifferences, func(r PartRow) (NullFloat, NullFloat) { return r.Difference, r.DifferenceCI })...)
 	}
-	add(tabular.Column{Head: t.called(t.Separate)}, func(_ int, r *PartRow) string { return r.Problem })
-	add(tabular.Column{Head: t.called(t.Compared)}, func(_ int, r *PartRow) string { return r.Method })
+	add(tabular.Column{Head: t.displayNames(t.Separate)}, func(_ int, r *PartRow) string { return r.Problem })
+	add(tabular.Column{Head: t.displayNames(t.Compared)}, func(_ int, r *PartRow) string { return r.Method })
 	head := "tuned " + t.metric
-	if t.other {
+	if t.isOtherMetric {
 		head = t.metric
 	}
 	add(tabular.Column{Head: head, Right: true, Whole: true}, func(i int, _ *PartRow) string { return means[i] })
 	for _, r := range t.Rows {
 		last := &columns[len(columns)-1]
-		last.Bold = append(last.Bold, r.leads())
+		last.Bold = append(last.Bold, r.isBestOrContender())
 	}
 	add(tabular.Column{Head: "difference", Right: true, Whole: true}, func(i int, _ *PartRow) string { return differences[i] })
 	add(tabular.Column{Head: "configuration", Rank: 1}, func(_ int, r *PartRow) string { return r.Configuration })
@@ -103,24 +103,26 @@ func (t *PartsTable) layout(bold, matrix bool) []results.TextColumn {
 	return columns
 }
 
-func (t *PartsTable) called(names []string) string { return t.labels.Each(strings.Join(names, ", ")) }
+func (t *PartsTable) displayNames(names []string) string {
+	return t.labels.Each(strings.Join(names, ", "))
+}
 
-// problems groups the rows by their values of the separate parameters.
-func (t *PartsTable) problems() [][]PartRow {
+// rowsByProblem groups the rows by their values of the separate parameters.
+func (t *PartsTable) rowsByProblem() [][]PartRow {
 	return groupBy(t.Rows, func(r PartRow) string { return pointKey(r.Values, t.Separate...) })
 }
 
-// matrix has a row for each method, and a column for each problem.
-func (t *PartsTable) matrix(bold bool) []results.TextColumn {
+// matrixColumns has a row for each method, and a column for each problem.
+func (t *PartsTable) matrixColumns(bold bool) []results.TextColumn {
 	key := func(r PartRow) string { return pointKey(r.Values, t.Compared...) }
 	methods := groupBy(t.Rows, key)
 	slices.SortFunc(methods, func(a, b []PartRow) int { return compareParams(a[0].Values, b[0].Values, t.Compared) })
-	columns := []results.TextColumn{{Column: tabular.Column{Head: tabular.Clean(t.called(t.Compared))}}}
+	columns := []results.TextColumn{{Column: tabular.Column{Head: tabular.Clean(t.displayNames(t.Compared))}}}
 	for _, rows := range methods {
 		columns[0].Cells = append(columns[0].Cells, rows[0].Method)
 	}
-	for _, rows := range t.problems() {
-		column, means := results.TextColumn{Column: tabular.Column{Head: rows[0].Problem, Right: true, Whole: true}}, meansOf(rows)
+	for _, rows := range t.rowsByProblem() {
+		column, means := results.TextColumn{Column: tabular.Column{Head: rows[0].Problem, Right: true, Whole: true}}, formatRowMeans(rows)
 		if t.unit != "" {
 			column.Head += " (" + tabular.Clean(t.unit) + ")"
 		}
@@ -132,7 +134,7 @@ func (t *PartsTable) matrix(bold bool) []results.TextColumn {
 			if at >= 0 && isFinite(float64(rows[at].Mean)) && rows[at].Verdict != PartInfeasible {
 				cell = means[at]
 				marks = rows[at].marks(bold)
-				leads = rows[at].leads()
+				leads = rows[at].isBestOrContender()
 			}
 			column.Cells = append(column.Cells, cell)
 			column.Marks = append(column.Marks, marks)
@@ -186,7 +188,7 @@ func (t *PartsTable) briefLines(width int, command string) []string {
 		line = func(r PartRow) string { return pointKey(r.Values, t.Compared...) }
 	}
 	var order []string // the winners of all problems come first
-	for place, problems := 0, t.problems(); len(problems) > 0; place++ {
+	for place, problems := 0, t.rowsByProblem(); len(problems) > 0; place++ {
 		problems = slices.DeleteFunc(problems, func(rows []PartRow) bool { return place >= len(rows) })
 		for _, rows := range problems {
 			if key := line(rows[place]); !slices.Contains(order, key) {
@@ -194,7 +196,7 @@ func (t *PartsTable) briefLines(width int, command string) []string {
 			}
 		}
 	}
-	short, shown := *t, order[:min(len(order), mostRows)]
+	short, shown := *t, order[:min(len(order), maxRows)]
 	short.Rows = slices.DeleteFunc(slices.Clone(t.Rows), func(r PartRow) bool { return !slices.Contains(shown, line(r)) })
 	if !t.isMatrix() {
 		for i := range short.Rows {
@@ -210,13 +212,13 @@ func (t *PartsTable) briefLines(width int, command string) []string {
 
 // lines formats the table. The lines in rest follow its rows.
 func (t *PartsTable) lines(width int, matrix bool, rest ...string) (lines []string) {
-	all := t.layout(false, matrix)
+	all := t.columns(false, matrix)
 	columns := make([]tabular.Column, len(all))
 	for i, c := range all {
 		columns[i] = c.Plain()
 	}
 	var notes []string
-	if last := len(columns) - 1; !matrix && width > 0 && columns[last].Head == notesHead && tabular.Width(header(columns[0], columns[1:])) > width {
+	if last := len(columns) - 1; !matrix && width > 0 && columns[last].Head == notesHead && tabular.Width(widestLine(columns[0], columns[1:])) > width {
 		for i, text := range columns[last].Cells { // the table would shorten them
 			if text != "" {
 				notes = append(notes, tabular.Clean(t.Rows[i].Label)+": "+text)
@@ -226,7 +228,7 @@ func (t *PartsTable) lines(width int, matrix bool, rest ...string) (lines []stri
 	}
 	for from := 1; from < len(columns); {
 		to := len(columns)
-		for matrix && width > 0 && to > from+1 && tabular.Width(header(columns[0], columns[from:to])) > width {
+		for matrix && width > 0 && to > from+1 && tabular.Width(widestLine(columns[0], columns[from:to])) > width {
 			to--
 		}
 		block, _ := tabular.Lines(slices.Concat(columns[:1], columns[from:to]), width)
@@ -241,15 +243,15 @@ func (t *PartsTable) lines(width int, matrix bool, rest ...string) (lines []stri
 	return lines
 }
 
-// header returns a line as wide as a table of the columns.
-func header(first tabular.Column, others []tabular.Column) string {
+// widestLine returns a line as wide as a table of the columns.
+func widestLine(first tabular.Column, others []tabular.Column) string {
 	lines, _ := tabular.Lines(append([]tabular.Column{first}, others...), 0)
 	return slices.MaxFunc(lines, func(a, b string) int { return tabular.Width(a) - tabular.Width(b) })
 }
 
 // Cells returns the table as plain text for a document, and a paragraph that explains it.
 func (t *PartsTable) Cells() (head []string, right []bool, rows [][]string, legend string) {
-	columns := t.layout(false, t.isMatrix())
+	columns := t.columns(false, t.isMatrix())
 	rows = make([][]string, len(columns[0].Cells))
 	for _, c := range columns {
 		head, right = append(head, c.Head), append(right, c.Right)
@@ -266,16 +268,16 @@ func (t *PartsTable) Write(w io.Writer, format results.Format, long bool, width 
 	matrix := t.isMatrix() && !long
 	switch {
 	case format.Exact():
-		return t.writeExact(w, format)
+		return t.writeMachineReadable(w, format)
 	case format == results.Table:
 		_, err := fmt.Fprintln(w, strings.Join(t.lines(width, matrix), "\n"))
 		return err
 	}
-	columns := t.layout(true, matrix)
+	columns := t.columns(true, matrix)
 	return results.WriteTextTable(w, format, columns, strings.Join(t.legend(columns, true), " "))
 }
 
-func (t *PartsTable) writeExact(w io.Writer, format results.Format) error {
+func (t *PartsTable) writeMachineReadable(w io.Writer, format results.Format) error {
 	names := slices.Concat(t.Separate, t.Compared)
 	own := []string{"mean", "ci", "fresh", "difference", "difference_ci", "verdict", "best_trial", "configurations", "configuration", "caveats", "notes"}
 	var headings []results.Heading
@@ -313,7 +315,7 @@ func (t *PartsTable) writeExact(w io.Writer, format results.Format) error {
 // exactConfiguration is like the field Configuration, but neither rounds nor shortens a value.
 func (r *PartRow) exactConfiguration() string {
 	var pairs []string
-	for _, name := range r.tuned {
+	for _, name := range r.tunedParams {
 		if v, has := r.Params.Get(name); has {
 			pairs = append(pairs, name+"="+sweeps.FormatValue(v))
 		}

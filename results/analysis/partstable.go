@@ -21,9 +21,9 @@ type PartsTable struct {
 	Rows    []PartRow `json:"rows"`
 	Caption string    `json:"caption"` // says what the numbers are
 
-	metric, unit string
-	other        bool // the metric is not the one by which the winners were selected
-	labels       spec.Labels
+	metric, unit  string
+	isOtherMetric bool // the metric is not the one by which the winners were selected
+	labels        spec.Labels
 }
 
 // PartVerdict is the standing of a compared value within its problem.
@@ -62,11 +62,11 @@ type PartRow struct {
 	Notes          []string      `json:"notes,omitempty"`  // short remarks on the ranking within the part
 	Others         []OtherMetric `json:"others,omitempty"` // as in the part
 
-	tuned []string // the parameters in Configuration
+	tunedParams []string // the parameters in Configuration
 }
 
-// caveats returns the texts of the row's caveats of a kind.
-func (r *PartRow) caveats(kind CaveatKind) (texts []string) {
+// caveatTexts returns the texts of the row's caveats of a kind.
+func (r *PartRow) caveatTexts(kind CaveatKind) (texts []string) {
 	for _, c := range r.Caveats {
 		if c.Kind == kind {
 			texts = append(texts, c.Text)
@@ -75,40 +75,40 @@ func (r *PartRow) caveats(kind CaveatKind) (texts []string) {
 	return texts
 }
 
-// tabulates reports whether each part has one winner.
-func (c *Conclusion) tabulates() bool { return c.Goal != "" && c.Goals == nil }
+// hasSingleObjective reports whether each part has one winner.
+func (c *Conclusion) hasSingleObjective() bool { return c.Goal != "" && c.Goals == nil }
 
-// tabulate returns the table of the parts, which compareParts has measured.
-func (c *Conclusion) tabulate() *PartsTable {
-	if !c.tabulates() {
+// buildPartsTable returns the table of the parts, which compareParts has measured.
+func (c *Conclusion) buildPartsTable() *PartsTable {
+	if !c.hasSingleObjective() {
 		return nil
 	}
 	metric, factor := c.namer.labels.Of(c.Metric)
-	t := &PartsTable{Compared: append([]string{}, c.Compared()...), Separate: append([]string{}, c.roles.ofRole(spec.Separate)...), metric: metric, labels: c.namer.labels}
+	t := &PartsTable{Compared: append([]string{}, c.Compared()...), Separate: append([]string{}, c.roles.namesWithRole(spec.Separate)...), metric: metric, labels: c.namer.labels}
 	t.unit = c.namer.labels[c.Metric].Unit
 	methods, problems := c.partLabels(t.Compared), c.partLabels(t.Separate)
 	for i, part := range c.Parts {
-		w, found := part.ranking.winner(), part.tuned
+		w, found := part.ranking.winner(), part.tunedResult
 		row := PartRow{
 			For: part.For, Label: part.Label, Method: methods[i], Problem: problems[i], Values: w.Separate, Selector: w.Selector(),
-			Mean: NullFloat(factor * found.mean), CI: NullFloat(factor * found.half), Fresh: found.fresh != nil,
-			Difference: NullFloat(factor * found.difference), DifferenceCI: NullFloat(factor * found.differenceHalf), Verdict: found.verdict,
+			Mean: NullFloat(factor * found.mean), CI: NullFloat(factor * found.halfWidth), Fresh: found.freshSeeds != nil,
+			Difference: NullFloat(factor * found.difference), DifferenceCI: NullFloat(factor * found.differenceHalfWidth), Verdict: found.verdict,
 			Configurations: found.configurations, Caveats: found.caveats, Notes: part.rowNotes(), Others: part.Others,
 		}
 		if s := found.configuration; s != nil {
-			row.Configuration = part.name(s)
+			row.Configuration = part.configurationLabel(s)
 			row.Params = s.Params
 			row.BestTrial = s.BestTrial
-			row.tuned = part.Names
+			row.tunedParams = part.Names
 		}
 		t.Rows = append(t.Rows, row)
 	}
-	t.Caption = c.caption(t)
+	t.Caption = c.tableCaption(t)
 	return t
 }
 
-// mostLabel limits the width of a value that names a row or a column.
-const mostLabel = 40
+// maxLabelWidth limits the width of a value that names a row or a column.
+const maxLabelWidth = 40
 
 // partLabels returns each part's values of the named parameters.
 func (c *Conclusion) partLabels(names []string) []string {
@@ -121,7 +121,7 @@ func (c *Conclusion) partLabels(names []string) []string {
 		}
 		labels[i] = strings.Join(values, ", ")
 	}
-	return tabular.ShortenAll(labels, mostLabel)
+	return tabular.ShortenAll(labels, maxLabelWidth)
 }
 
 // rowNotes returns what a reader must know about a part's winner.
@@ -131,18 +131,18 @@ func (c *Conclusion) rowNotes() (notes []string) {
 			notes = append(notes, fmt.Sprintf(format, args...))
 		}
 	}
-	s, fresh := c.tuned.configuration, c.tuned.fresh
+	s, fresh := c.tunedResult.configuration, c.tunedResult.freshSeeds
 	if s == nil {
 		return []string{"no result"}
 	}
 	add(s.Over > 0, "violates a constraint")
 	add(s.Lost() != "", "%s", s.Lost())
-	add(fresh != nil && fresh.survivors, "a fresh seed diverged")
+	add(fresh != nil && fresh.hasSurvivorBias, "a fresh seed diverged")
 	add(c.Settle != nil && !c.Settle.Settled, "not settled")
-	tied := count(c.compared, func(o *Configuration) bool { return o.Mean == c.compared[0].Mean }) - 1
-	contenders := count(c.compared, func(o *Configuration) bool { return o.Rival && isFinite(float64(o.BehindCI)) })
+	tied := count(c.feasible, func(o *Configuration) bool { return o.Mean == c.feasible[0].Mean }) - 1
+	contenders := count(c.feasible, func(o *Configuration) bool { return o.Rival && isFinite(float64(o.BehindCI)) })
 	add(tied > 0, "tied with %d", tied)
-	add(tied <= 0 && contenders > 0 && !c.ranking.raced() && !c.IdenticalSeeds, "%s", plural.Count(contenders, "contender"))
+	add(tied <= 0 && contenders > 0 && !c.ranking.isRankedByRace() && !c.IdenticalSeeds, "%s", plural.Count(contenders, "contender"))
 	if b := c.Baseline; b != nil && b.configuration.Count > 0 && b.configuration.Over == 0 {
 		_, factor := c.namer.labels.Of(c.Metric)
 		add(b.Gain > 0, "%s better than the baseline", PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI)))
@@ -153,24 +153,24 @@ func (c *Conclusion) rowNotes() (notes []string) {
 	return notes
 }
 
-// caption says what the numbers of the table are.
-func (c *Conclusion) caption(t *PartsTable) string {
+// tableCaption says what the numbers of the table are.
+func (c *Conclusion) tableCaption(t *PartsTable) string {
 	tried := make([]int, len(t.Rows))
 	for i, r := range t.Rows {
 		tried[i] = r.Configurations
 	}
 	if len(t.Compared) == 0 || len(tried) == 0 || slices.Max(tried) < 2 {
-		return c.basis(t)
+		return c.meansCaption(t)
 	}
 	number := fmt.Sprint(slices.Max(tried))
 	if slices.Min(tried) < slices.Max(tried) {
 		number = "up to " + number
 	}
-	return fmt.Sprintf("%s Best of %s configurations each.", c.basis(t), number)
+	return fmt.Sprintf("%s Best of %s configurations each.", c.meansCaption(t), number)
 }
 
-// basis says from which trials the means of the table are.
-func (c *Conclusion) basis(t *PartsTable) string {
+// meansCaption says from which trials the means of the table are.
+func (c *Conclusion) meansCaption(t *PartsTable) string {
 	valued := count(t.Rows, func(r PartRow) bool { return r.BestTrial != nil })
 	fresh := count(t.Rows, func(r PartRow) bool { return r.Fresh })
 	repeated := slices.ContainsFunc(t.Rows, func(r PartRow) bool { return r.CI > 0 })
@@ -181,23 +181,23 @@ func (c *Conclusion) basis(t *PartsTable) string {
 		return fmt.Sprintf("Means with 95%% confidence intervals. Only %d of %d are from fresh seeds, and the others are optimistic.", fresh, valued)
 	case repeated:
 		return "Means of the selected configurations, which are optimistic. The 95% confidence intervals allow for the selection."
-	case c.repeated():
+	case c.hasRepeatedTrials():
 		return "Means of the selected configurations, which are optimistic."
 	}
 	return "Best single results, which are optimistic."
 }
 
-// mostSentence limits the length of a sentence that lists winners. The table has them anyway.
-const mostSentence = 240
+// maxSentenceLength limits the length of a sentence that lists winners. The table has them anyway.
+const maxSentenceLength = 240
 
 // tableSentences returns the main sentences of a summary that has a table.
-func (c *Conclusion) tableSentences() (said []string) {
+func (c *Conclusion) tableSentences() (sentences []string) {
 	t := c.Table
 	var winners []string
-	for _, rows := range t.problems() {
+	for _, rows := range t.rowsByProblem() {
 		switch best := rows[0]; {
 		case best.Verdict == PartBest:
-			winners = append(winners, strings.Join(c.leaders(rows), " or ")+" for "+best.Problem)
+			winners = append(winners, strings.Join(c.leadingMethods(rows), " or ")+" for "+best.Problem)
 		case len(t.Compared) == 0 && best.Configuration != "" && c.constraints == "":
 			winners = append(winners, best.Configuration+" for "+best.Label)
 		}
@@ -208,30 +208,30 @@ func (c *Conclusion) tableSentences() (said []string) {
 	case len(t.Compared) > 0 && len(winners) == 0:
 		return []string{"No configuration meets the metric constraints."}
 	case len(t.Separate) == 0 && t.Rows[1].Difference == 0:
-		said = append(said, fmt.Sprintf("After tuning, %s and %s have the same %s.", best.Label, t.Rows[1].Label, t.metric))
-	case len(t.Separate) == 0 && len(c.leaders(t.Rows)) > 1:
-		said = append(said, fmt.Sprintf("After tuning, there is no clear winner. The best configuration found has %s, with %s %s.",
+		sentences = append(sentences, fmt.Sprintf("After tuning, %s and %s have the same %s.", best.Label, t.Rows[1].Label, t.metric))
+	case len(t.Separate) == 0 && len(c.leadingMethods(t.Rows)) > 1:
+		sentences = append(sentences, fmt.Sprintf("After tuning, there is no clear winner. The best configuration found has %s, with %s %s.",
 			best.Label, t.metric, MeanText(float64(best.Mean), float64(best.CI))))
 	case len(t.Separate) == 0:
-		said = append(said, fmt.Sprintf("After tuning, the best configuration found has %s, with %s %s.", best.Label, t.metric, MeanText(float64(best.Mean), float64(best.CI))))
-	case list == "" || len(list) > mostSentence:
-		said = append(said, fmt.Sprintf("Each value of %s has its own best configuration.", separate))
+		sentences = append(sentences, fmt.Sprintf("After tuning, the best configuration found has %s, with %s %s.", best.Label, t.metric, MeanText(float64(best.Mean), float64(best.CI))))
+	case list == "" || len(list) > maxSentenceLength:
+		sentences = append(sentences, fmt.Sprintf("Each value of %s has its own best configuration.", separate))
 	case len(t.Compared) > 0:
-		said = append(said, fmt.Sprintf("After tuning, the best configurations found have %s %s.", compared, list))
+		sentences = append(sentences, fmt.Sprintf("After tuning, the best configurations found have %s %s.", compared, list))
 	default:
-		said = append(said, fmt.Sprintf("The best configuration is %s.", list))
+		sentences = append(sentences, fmt.Sprintf("The best configuration is %s.", list))
 	}
-	said = append(said, c.significance()...)
+	sentences = append(sentences, c.significanceSentences()...)
 	if slices.ContainsFunc(c.Parts, func(p *Conclusion) bool { return p.Settle != nil && p.Settle.Settled }) && len(t.Compared) == 0 {
-		said = append(said, "Settling assumes similar noise in all configurations, and no rare bad runs that the seeds missed.")
+		sentences = append(sentences, "Settling assumes similar noise in all configurations, and no rare bad runs that the seeds missed.")
 	}
-	return said
+	return sentences
 }
 
-// leaders returns the best compared value of a problem, and those that tie with it. With one seed, only equal results are ties.
-func (c *Conclusion) leaders(rows []PartRow) (methods []string) {
+// leadingMethods returns the best compared value of a problem, and those that tie with it. With one seed, only equal results are ties.
+func (c *Conclusion) leadingMethods(rows []PartRow) (methods []string) {
 	for _, r := range rows {
-		tiesWithBest := r.Verdict == PartUndecided && (c.repeated() || r.Difference == 0)
+		tiesWithBest := r.Verdict == PartUndecided && (c.hasRepeatedTrials() || r.Difference == 0)
 		if r.Verdict == PartBest || tiesWithBest {
 			methods = append(methods, r.Method)
 		}
@@ -239,8 +239,8 @@ func (c *Conclusion) leaders(rows []PartRow) (methods []string) {
 	return methods
 }
 
-// significance says which differences of the table are significant.
-func (c *Conclusion) significance() (said []string) {
+// significanceSentences says which differences of the table are significant.
+func (c *Conclusion) significanceSentences() (sentences []string) {
 	var undecided []string
 	worse, unknown := 0, 0
 	for _, r := range c.Table.Rows {
@@ -254,22 +254,22 @@ func (c *Conclusion) significance() (said []string) {
 		}
 	}
 	switch {
-	case !c.repeated():
-		return []string{oneSeed}
+	case !c.hasRepeatedTrials():
+		return []string{oneSeedSentence}
 	case len(undecided) > 0 && c.Table.isMatrix():
-		said = append(said, fmt.Sprintf("%d of %d differences from the best are not statistically significant.", len(undecided), len(undecided)+worse+unknown))
+		sentences = append(sentences, fmt.Sprintf("%d of %d differences from the best are not statistically significant.", len(undecided), len(undecided)+worse+unknown))
 	case len(undecided) > 0:
-		said = append(said, fmt.Sprintf("The difference from %s is not statistically significant.", abridged(undecided)))
+		sentences = append(sentences, fmt.Sprintf("The difference from %s is not statistically significant.", joinFirstFew(undecided)))
 	case worse > 0 && unknown == 0 && c.Table.hasInfeasible():
-		said = append(said, "The best feasible configurations found for all other values are significantly worse.")
+		sentences = append(sentences, "The best feasible configurations found for all other values are significantly worse.")
 	case worse > 0 && unknown == 0:
-		said = append(said, "The best configurations found for all other values are significantly worse.")
+		sentences = append(sentences, "The best configurations found for all other values are significantly worse.")
 	}
 	if unknown > 0 {
-		said = append(said, fmt.Sprintf("For %s, the noise is unknown, because seeds are missing, were stopped early, or have no effect.",
+		sentences = append(sentences, fmt.Sprintf("For %s, the noise is unknown, because seeds are missing, were stopped early, or have no effect.",
 			plural.Count(unknown, "difference")))
 	}
-	return said
+	return sentences
 }
 
 func (t *PartsTable) hasInfeasible() bool {
@@ -279,8 +279,8 @@ func (t *PartsTable) hasInfeasible() bool {
 // isMatrix reports whether the table is shown with methods as rows and problems as columns.
 func (t *PartsTable) isMatrix() bool { return len(t.Compared) > 0 && len(t.Separate) > 0 }
 
-// meansOf formats the means of some rows alike.
-func meansOf(rows []PartRow) []string {
+// formatRowMeans formats the means of some rows alike.
+func formatRowMeans(rows []PartRow) []string {
 	return formatColumn(rows, results.FormatMeans, func(r PartRow) (NullFloat, NullFloat) { return r.Mean, r.CI })
 }
 

@@ -13,8 +13,8 @@ import (
 // memberParam is a temporary parameter that tells members apart. No sweep file can use this name.
 const memberParam = "\x00member"
 
-// candidates returns what the sweep ranks: its configurations, or the members of its population.
-func (p *partRanking) candidates(rows []results.Row) []*Configuration {
+// rankCandidates returns what the sweep ranks: its configurations, or the members of its population.
+func (p *partRanking) rankCandidates(rows []results.Row) []*Configuration {
 	if !p.file.Adjusts() {
 		return p.rankConfigurations(rows)
 	}

@@ -25,30 +25,30 @@ func (p *partRanking) findRace(rows []results.Row) []results.Row {
 	if onlyAddedTrials || groupedBySeed {
 		return rows
 	}
-	if r := newRace(p.file, rows, p.roles); r.added {
+	if r := newRace(p.file, rows, p.roles); r.hasAddedTrials {
 		p.race = r
 	}
 	return kept
 }
 
-// raced reports whether the ranking is that of a race.
-func (p *partRanking) raced() bool {
-	return p.race != nil && p.race.stuck == noObstacle && len(p.race.ranked) > 0
+// isRankedByRace reports whether the ranking is that of a race.
+func (p *partRanking) isRankedByRace() bool {
+	return p.race != nil && p.race.obstacle == noObstacle && len(p.race.standings) > 0
 }
 
 // adoptRace puts the ranking of the race first. The configurations that took no part in it follow, without a comparison. Only an
 // extension that a user added afterward, such as a longer run of the winner, can beat the settled winner.
 func (p *partRanking) adoptRace() {
-	if !p.raced() {
+	if !p.isRankedByRace() {
 		return
 	}
-	p.feasible = standings(p.race.ranked)
+	p.feasible = configurationsOf(p.race.standings)
 	inRace := map[string]bool{}
 	for _, s := range p.feasible {
-		inRace[p.roles.key(s.Params)] = true
+		inRace[p.roles.configurationKey(s.Params)] = true
 	}
 	p.beforeRace = p.configurations
-	rest := slices.DeleteFunc(slices.Clone(p.configurations), func(s *Configuration) bool { return inRace[p.roles.key(s.Params)] })
+	rest := slices.DeleteFunc(slices.Clone(p.configurations), func(s *Configuration) bool { return inRace[p.roles.configurationKey(s.Params)] })
 	var better []*Configuration
 	rest = slices.DeleteFunc(rest, func(s *Configuration) bool {
 		isLateExtension := slices.Contains(p.race.extensions, s.Trials[0])
@@ -63,13 +63,13 @@ func (p *partRanking) adoptRace() {
 		p.overtaken = true
 		p.feasible = slices.Concat(better, p.feasible)
 		uncompared = slices.Concat(p.feasible[1:], rest)
-		compare(p.feasible[:1], p.goal, 0, 0)
+		compareWithLeader(p.feasible[:1], p.goal, 0, 0)
 	}
 	for _, s := range uncompared {
 		s.Behind = NullFloat(p.goal.Cost(float64(s.Mean)) - p.goal.Cost(float64(p.feasible[0].Mean)))
 		s.BehindCI = NullFloat(math.NaN())
 		s.Rival = false
-		s.leader = false
+		s.isLeader = false
 	}
 	p.configurations = slices.Concat(p.feasible, rest)
 	for _, s := range p.configurations { // those outside the race are not compared
@@ -80,14 +80,14 @@ func (p *partRanking) adoptRace() {
 // beatsSettledWinner reports whether an extension has a better mean than the winner of the race, or better results with the seeds and folds
 // that both ran. The race selected its winner for lucky seeds, so that mean alone could hide a real gain.
 func (p *partRanking) beatsSettledWinner(extension *Configuration) bool {
-	winner := p.race.ranked[0].configuration
+	winner := p.race.standings[0].configuration
 	seedOf := func(t rankedTrial) string { return pointKey(rowAt(p.rows, t.index).Params, p.roles.average...) }
 	costs := map[string]float64{}
-	for _, t := range winner.ranked {
+	for _, t := range winner.rankedTrials {
 		costs[seedOf(t)] = t.cost
 	}
 	gain, pairs := 0.0, 0
-	for _, t := range extension.ranked {
+	for _, t := range extension.rankedTrials {
 		if cost, shared := costs[seedOf(t)]; shared {
 			gain += cost - t.cost
 			pairs++
@@ -97,10 +97,10 @@ func (p *partRanking) beatsSettledWinner(extension *Configuration) bool {
 	return p.compareMeans(extension, winner) < 0 || winsOnSharedSeeds
 }
 
-// racing reports whether trials of the race have not ended.
-func (r *race) racing() bool {
-	for _, e := range r.all {
-		if count(e.in(spec.Planned, spec.Race), func(s *seedRun) bool { return s.pending }) > 0 {
+// hasPendingTrials reports whether trials of the race have not ended.
+func (r *race) hasPendingTrials() bool {
+	for _, e := range r.candidates {
+		if count(e.seedsIn(spec.Planned, spec.Race), func(s *seedRun) bool { return s.pending }) > 0 {
 			return true
 		}
 	}

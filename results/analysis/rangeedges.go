@@ -10,30 +10,30 @@ import (
 	"swath/sweeps"
 )
 
-// edge is a parameter whose best value is at an end of the range that was tried.
-type edge struct {
+// rangeEdge is a parameter whose best value is at an end of the range that was tried.
+type rangeEdge struct {
 	name, end string
 	value     any
 }
 
-// findEdges returns the parameters for which the results still improve at an end of the range. Those of a search are in
+// findRangeEdges returns the parameters for which the results still improve at an end of the range. Those of a search are in
 // order of importance.
-func (c *Conclusion) findEdges() (found []edge) {
-	if len(c.compared) == 0 || len(c.compared)+count(c.Configurations, (*Configuration).pruned) < 3 || len(c.Tradeoffs) > 0 {
+func (c *Conclusion) findRangeEdges() (found []rangeEdge) {
+	if len(c.feasible) == 0 || len(c.feasible)+count(c.Configurations, (*Configuration).isPruned) < 3 || len(c.Tradeoffs) > 0 {
 		return nil
 	}
-	tried := inOrder(c.Configurations)
+	tried := sampleInTrialOrder(c.Configurations)
 	names, model := c.influentialParams()
 	for _, name := range names {
-		if c.definedByTrials(name) {
+		if c.isDefinedByTrials(name) {
 			continue // its range may be wider than the values that were tried
 		}
 		values := make([]any, len(tried))
 		for i, s := range tried {
 			values[i], _ = s.Params.Get(name)
 		}
-		best, _ := c.compared[0].Params.Get(name)
-		position := c.scale(name, values)
+		best, _ := c.feasible[0].Params.Get(name)
+		position := c.positionInRange(name, values)
 		x, _ := results.AsNumber(best)
 		at, end := position(best), "upper"
 		distance := func(v any) float64 { return 1 - position(v) }
@@ -45,18 +45,18 @@ func (c *Conclusion) findEdges() (found []edge) {
 		if !(distance(best) <= 0.4) || x == 0 || isInsignificant {
 			continue
 		}
-		if end == "upper" && c.isLength(name, c.compared[0]) && c.lastValues() != "" {
+		if end == "upper" && c.isTrainingLength(name, c.feasible[0]) && c.lastValueWinnerNote() != "" {
 			continue // the best value of a curve improves with its length, even if the model overfits
 		}
-		leadersAtEnd := distance(best) <= 0.05 && c.nearBound(name, best, end, 0.1) && c.improvesToward(name, distance, values)
+		leadersAtEnd := distance(best) <= 0.05 && c.isNearBound(name, best, end, 0.1) && c.improvesTowardEdge(name, distance, values)
 		// The winner of a random search may be some way from the end, because it owes its rank to the other parameters too.
 		// TestEdgeAdvice in package calibration measures these thresholds.
-		optimaAtEnd := count(model.optima[name], func(v any) bool { return distance(v) <= 0.1 && c.nearBound(name, v, end, 0.17) })
+		optimaAtEnd := count(model.optima[name], func(v any) bool { return distance(v) <= 0.1 && c.isNearBound(name, v, end, 0.17) })
 		// One of two values always wins at an end, so that is no trend.
 		hasInnerValue := slices.ContainsFunc(values, func(v any) bool { return distance(v) > 0 && distance(v) < 1 })
 		modelPrefersEnd := hasInnerValue && optimaAtEnd > len(model.optima[name])*3/5
 		if leadersAtEnd || modelPrefersEnd {
-			found = append(found, edge{name, end, best})
+			found = append(found, rangeEdge{name, end, best})
 		}
 	}
 	return found
@@ -67,7 +67,7 @@ func (c *Conclusion) influentialParams() (names []string, model Importances) {
 	names = c.Names
 	// A search varies all parameters at once, so only a model tells which of them made the leaders good.
 	const minModeled, minShare = 12, 0.03
-	if !c.grid && c.Compared() == nil && len(c.compared) >= minModeled {
+	if !c.isGrid && c.Compared() == nil && len(c.feasible) >= minModeled {
 		model, names = ImportancesFor(c.Metric, c.file, c.rows), nil
 		for _, p := range model.Parameters {
 			isLikely := c.Adaptive && p.Share >= 0.1 // a narrowed parameter has a wide interval
@@ -79,21 +79,21 @@ func (c *Conclusion) influentialParams() (names []string, model Importances) {
 	return names, model
 }
 
-// nearBound reports whether a value is within a margin of an end of a parameter's range in the sweep file, if it has one. The outermost of a few
+// isNearBound reports whether a value is within a margin of an end of a parameter's range in the sweep file, if it has one. The outermost of a few
 // samples may be far from the bound, and then a wider range does not help.
-func (c *Conclusion) nearBound(name string, value any, end string, margin float64) bool {
+func (c *Conclusion) isNearBound(name string, value any, end string, margin float64) bool {
 	low, high, bounded := c.file.Space.Bounds(name)
 	if !bounded {
 		return true
 	}
-	at := c.scale(name, []any{low, high})(value)
+	at := c.positionInRange(name, []any{low, high})(value)
 	return (end == "upper" && at >= 1-margin) || (end == "lower" && at <= margin)
 }
 
-// improvesToward reports whether the three best distinct values of a parameter lead to an end of its range: the three outermost in
+// improvesTowardEdge reports whether the three best distinct values of a parameter lead to an end of its range: the three outermost in
 // order if there are few values, and three close to the end otherwise. distance is that of a value from the end. The values that early
 // stopping eliminated are worse than the others, but have no order among them, so the outermost one stands for all.
-func (c *Conclusion) improvesToward(name string, distance func(any) float64, values []any) bool {
+func (c *Conclusion) improvesTowardEdge(name string, distance func(any) float64, values []any) bool {
 	var all, best []float64
 	for _, v := range values {
 		if d := distance(v); isFinite(d) {
@@ -104,23 +104,23 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 	all = slices.Compact(all)
 	// An adaptive search puts its trials on the bound itself, and has no reason to try the values beside it.
 	isInside := func(s *Configuration) bool { v, _ := s.Params.Get(name); return distance(v) != 0 }
-	if c.Adaptive && len(all) > 2 && slices.IndexFunc(c.compared, isInside) >= 3 {
+	if c.Adaptive && len(all) > 2 && slices.IndexFunc(c.feasible, isInside) >= 3 {
 		return true
 	}
-	previous := c.compared[0]
+	previous := c.feasible[0]
 	enough := 3
 	near := 0.25
 	if c.Compared() != nil { // a missed edge makes a comparison unfair, and each value has few trials
 		enough, near = 2, max(near, all[len(all)/3])
 	}
 	// further returns the distance of a configuration's value, unless a better configuration has that value.
-	further := func(s *Configuration) (float64, bool) {
+	newDistance := func(s *Configuration) (float64, bool) {
 		v, _ := s.Params.Get(name)
 		d := distance(v)
 		return d, isFinite(d) && !slices.Contains(best, d)
 	}
-	for _, s := range c.compared {
-		if d, is := further(s); is {
+	for _, s := range c.feasible {
+		if d, is := newDistance(s); is {
 			if len(best) > 0 && s.Mean == previous.Mean {
 				return false
 			}
@@ -133,7 +133,7 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 	if len(best) < enough {
 		outermost := math.Inf(1)
 		for _, s := range c.Configurations {
-			if d, is := further(s); is && s.pruned() {
+			if d, is := newDistance(s); is && s.isPruned() {
 				outermost = min(outermost, d)
 			}
 		}
@@ -142,23 +142,23 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 	if len(best) != enough {
 		return false
 	}
-	if len(all) > few {
+	if len(all) > maxGridValues {
 		return slices.Max(best) <= near
 	}
 	return len(all) > 2 && slices.Equal(best, all[:enough])
 }
 
-func (c *Conclusion) edges() string {
-	if len(c.atEdge) == 0 || c.lastValues() != "" { // the trend may be that of the best values alone
+func (c *Conclusion) rangeEdgesNote() string {
+	if len(c.rangeEdges) == 0 || c.lastValueWinnerNote() != "" { // the trend may be that of the best values alone
 		return ""
 	}
-	return "Consider a wider range, because the best value is at its edge: " + c.edgeList() + "."
+	return "Consider a wider range, because the best value is at its edge: " + c.formatRangeEdges() + "."
 }
 
-func (c *Conclusion) edgeList() string {
+func (c *Conclusion) formatRangeEdges() string {
 	var each []string
-	for _, e := range c.atEdge {
-		each = append(each, fmt.Sprintf("%s (%s end)", sweeps.ParamText(c.namer.called(e.name), e.value), e.end))
+	for _, e := range c.rangeEdges {
+		each = append(each, fmt.Sprintf("%s (%s end)", sweeps.ParamText(c.namer.displayName(e.name), e.value), e.end))
 	}
 	return strings.Join(each, ", ")
 }

@@ -12,7 +12,7 @@ import (
 
 // Ranking orders the configurations of a sweep, separately for each value of its separate parameters. It accounts for seeds, folds,
 // constraints, several objectives, budgets and settling. Everything that names a winner, or keeps a model, reads it.
-type Ranking struct{ whole *partRanking }
+type Ranking struct{ root *partRanking }
 
 // Rank ranks the trials of a sweep. [Conclude] describes the same ranking.
 func Rank(file *spec.Spec, rows []results.Row) Ranking {
@@ -36,10 +36,10 @@ func rankedMetric(file *spec.Spec, rows []results.Row) string {
 
 // parts returns the ranking of each part; none if the sweep has no objective with a value.
 func (r Ranking) parts() []*partRanking {
-	if goals := r.whole.file.Objectives(); len(goals) == 0 || goals[0].Name != r.whole.metric {
+	if goals := r.root.file.Objectives(); len(goals) == 0 || goals[0].Name != r.root.metric {
 		return nil
 	}
-	return r.whole.each()
+	return r.root.partsOrSelf()
 }
 
 // rowAt returns the row of a trial, or nil.
@@ -50,10 +50,10 @@ func rowAt(rows []results.Row, index int64) *results.Row {
 	return nil
 }
 
-// trials returns the trials of a configuration that have a result, the best first.
-func (s *Configuration) trials() []int64 {
-	indices := make([]int64, len(s.ranked))
-	for i, t := range s.ranked {
+// rankedIndices returns the trials of a configuration that have a result, the best first.
+func (s *Configuration) rankedIndices() []int64 {
+	indices := make([]int64, len(s.rankedTrials))
+	for i, t := range s.rankedTrials {
 		indices[i] = t.index
 	}
 	return indices
@@ -65,7 +65,7 @@ func (r Ranking) Order() (indices []int64) {
 	for place := 0; len(parts) > 0; place++ {
 		parts = slices.DeleteFunc(parts, func(p *partRanking) bool { return place >= len(p.configurations) })
 		for _, part := range parts {
-			indices = append(indices, part.configurations[place].trials()...)
+			indices = append(indices, part.configurations[place].rankedIndices()...)
 		}
 	}
 	return indices
@@ -83,7 +83,7 @@ func (r Ranking) Front() (list []*Configuration) {
 func (r Ranking) FrontTrials() []int64 {
 	indices := []int64{}
 	for _, s := range r.Front() {
-		indices = append(indices, s.trials()...)
+		indices = append(indices, s.rankedIndices()...)
 	}
 	return indices
 }
@@ -116,13 +116,13 @@ func (r Ranking) Top(n int) (indices []int64) {
 		for left := n; left > 0 && len(part.feasible) > 0; {
 			taken := map[string]bool{}
 			for _, s := range part.feasible[:min(left, len(part.feasible))] {
-				indices, taken[part.roles.key(s.Params)] = append(indices, s.trials()...), true
+				indices, taken[part.roles.configurationKey(s.Params)] = append(indices, s.rankedIndices()...), true
 			}
 			left -= len(taken)
 			if left == 0 {
 				break
 			}
-			part = part.without(taken)
+			part = part.rerankWithout(taken)
 		}
 	}
 	return indices
@@ -131,16 +131,16 @@ func (r Ranking) Top(n int) (indices []int64) {
 // leaderByLastValue returns the configuration that would win if the last values of the trials counted. feasible has the winner first.
 func leaderByLastValue(feasible []*Configuration, goal sweeps.Goal) *Configuration {
 	winner := feasible[0]
-	rivals := slices.DeleteFunc(slices.Clone(feasible), func(s *Configuration) bool {
+	candidates := slices.DeleteFunc(slices.Clone(feasible), func(s *Configuration) bool {
 		canOvertake := !s.Unchecked && s.competesWith(winner)
 		return s != winner && !canOvertake
 	})
-	return slices.MinFunc(rivals, func(a, b *Configuration) int { return cmp.Compare(goal.Cost(a.last), goal.Cost(b.last)) })
+	return slices.MinFunc(candidates, func(a, b *Configuration) int { return cmp.Compare(goal.Cost(a.lastMean), goal.Cost(b.lastMean)) })
 }
 
-// atTarget returns the best complete, feasible configuration of each part that reaches the sweep's target. It is nil unless every part has one.
-func (r Ranking) atTarget() (reached []*Configuration) {
-	file, parts := r.whole.file, r.parts()
+// configurationsAtTarget returns the best complete, feasible configuration of each part that reaches the sweep's target. It is nil unless every part has one.
+func (r Ranking) configurationsAtTarget() (reached []*Configuration) {
+	file, parts := r.root.file, r.parts()
 	if file.Target == nil {
 		return nil
 	}

@@ -16,21 +16,21 @@ import (
 // and says why a target was reached. No decision depends on it.
 
 // Winners returns the winner of each part that has one. With several objectives, it is the best configuration by the first.
-func (r Ranking) Winners() []Winner { return r.named(r.winners()...) }
+func (r Ranking) Winners() []Winner { return r.withPartNames(r.winners()...) }
 
 // Winner returns the winner that SWEEP/best names; its Trial is nil if there is none. Among the winners of several parts, it is the
 // one with the best value. Compared values are judged by their fresh seeds, if settling has run them.
-func (r Ranking) Winner() Winner { return r.named(r.winner())[0] }
+func (r Ranking) Winner() Winner { return r.withPartNames(r.winner())[0] }
 
-// named gives winners the names of their parts.
-func (r Ranking) named(winners ...Winner) []Winner {
-	if r.whole.parts == nil {
+// withPartNames gives winners the names of their parts.
+func (r Ranking) withPartNames(winners ...Winner) []Winner {
+	if r.root.parts == nil {
 		return winners
 	}
-	n := newNamer(r.whole.file, r.whole.rows)
+	n := newNamer(r.root.file, r.root.rows)
 	for i := range winners {
 		if w := &winners[i]; w.Trial != nil {
-			w.Label, w.For = n.partName(w.partParams, r.whole.roles)
+			w.Label, w.For = n.partName(w.partParams, r.root.roles)
 		}
 	}
 	return winners
@@ -41,11 +41,11 @@ func (r Ranking) named(winners ...Winner) []Winner {
 func (r Ranking) Select(selector string) (list []Winner) {
 	seen := map[string]bool{}
 	for _, w := range r.Winners() {
-		if selector != "" && !w.Matches(selector, r.whole.file) {
+		if selector != "" && !w.Matches(selector, r.root.file) {
 			continue
 		}
-		if !seen[w.problem] || r.whole.file.Front() != nil { // orderParts has put the best first
-			seen[w.problem], list = true, append(list, w)
+		if !seen[w.problemKey] || r.root.file.Front() != nil { // orderParts has put the best first
+			seen[w.problemKey], list = true, append(list, w)
 		}
 	}
 	return list
@@ -88,16 +88,16 @@ func (w Winner) Matches(selector string, file *spec.Spec) bool {
 
 // TargetReached says that a complete, feasible configuration has reached the sweep's target, in every part. It is empty otherwise.
 func (r Ranking) TargetReached() string {
-	reached := r.atTarget()
+	reached := r.configurationsAtTarget()
 	if reached == nil {
 		return ""
 	}
 	s := reached[0]
-	metric := r.whole.metric
-	target := *r.whole.file.Target
+	metric := r.root.metric
+	target := *r.root.file.Target
 	switch {
 	case len(reached) > 1:
-		return fmt.Sprintf("every value of %s reached the target, %s %g", strings.Join(r.whole.roles.partNames(), ", "), metric, target)
+		return fmt.Sprintf("every value of %s reached the target, %s %g", strings.Join(r.root.roles.partNames(), ", "), metric, target)
 	case s.Count > 1:
 		return fmt.Sprintf("the configuration of trial %d reached a mean %s of %.6g in %d trials, the target is %g", *s.BestTrial, metric, float64(s.Mean), s.Count, target)
 	}

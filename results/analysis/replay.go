@@ -75,9 +75,9 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 		for _, p := range c.Others { // before the objective's values of the same time, as in a running sweep
 			reports = append(reports, report{i, -1, false, p})
 		}
-		reports = append(reports, report{i, n, true, sweeps.Point{Time: c.end()}})
+		reports = append(reports, report{i, n, true, sweeps.Point{Time: c.endTime()}})
 		r.Trials++
-		r.Seconds += c.end().Sub(c.begin()).Seconds()
+		r.Seconds += c.endTime().Sub(c.startTime()).Seconds()
 		if c.Trial.Outcome.Class == sweeps.ClassStopped {
 			r.Cut++
 		}
@@ -113,34 +113,34 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 			continue
 		}
 		pruner.End(t.Index, false)
-		saved := max(curves[p.curve].end().Sub(p.Time).Seconds(), 0)
+		saved := max(curves[p.curve].endTime().Sub(p.Time).Seconds(), 0)
 		stopped[p.curve], cut[t.Index] = true, reported
 		r.Saved += saved
 		r.Stopped = append(r.Stopped, ReplayedStop{Scored: Scored{Index: t.Index}, Values: pruner.Reported(t.Index), Step: p.Step, Saved: saved, Why: v.Why(o.Goal)})
 	}
 	slices.SortFunc(r.Stopped, func(a, b ReplayedStop) int { return cmp.Compare(a.Index, b.Index) })
-	r.nameBest(file, curves, cut)
+	r.findBestTrials(file, curves, cut)
 	return r
 }
 
-// begin and end return when the trial ran, as far as it is known. Its first points may be older: they belong to
+// startTime and end return when the trial ran, as far as it is known. Its first points may be older: they belong to
 // the trial that it continues.
-func (c Reported) begin() time.Time {
+func (c Reported) startTime() time.Time {
 	if c.Trial.Started.IsZero() {
 		return c.Points[0].Time
 	}
 	return c.Trial.Started
 }
 
-func (c Reported) end() time.Time {
+func (c Reported) endTime() time.Time {
 	if last := c.Points[len(c.Points)-1].Time; last.After(c.Trial.Ended) {
 		return last
 	}
 	return c.Trial.Ended
 }
 
-// savedTime formats seconds for display.
-func savedTime(seconds float64) string {
+// formatSeconds formats seconds for display.
+func formatSeconds(seconds float64) string {
 	d := time.Duration(seconds * float64(time.Second))
 	if d < 10*time.Second {
 		return d.Round(100 * time.Millisecond).String()
@@ -156,7 +156,7 @@ func WriteReplay(w io.Writer, objective string, r Replay, layout results.Layout)
 	}
 	rows := make([][]any, len(r.Stopped))
 	for i, s := range r.Stopped {
-		rows[i] = []any{s.Index, s.Values, s.Step, s.Value, savedTime(s.Saved), s.Why}
+		rows[i] = []any{s.Index, s.Values, s.Step, s.Value, formatSeconds(s.Saved), s.Why}
 	}
 	layout.Empty = cmp.Or(layout.Empty, "the rule would have stopped no trial")
 	return results.WriteTable(w, results.Table, headings, rows, layout)

@@ -9,15 +9,15 @@ import (
 	"swath/sweeps/spec"
 )
 
-// nameBest ranks the trials as they ran, and as they would have ended. cut has the last point of each trial that the rule stops.
-func (r *Replay) nameBest(file *spec.Spec, curves []Reported, cut map[int64]sweeps.Point) {
+// findBestTrials ranks the trials as they ran, and as they would have ended. cut has the last point of each trial that the rule stops.
+func (r *Replay) findBestTrials(file *spec.Spec, curves []Reported, cut map[int64]sweeps.Point) {
 	metric, objectives := file.Objective.Name, results.ObjectivesOf(file)
 	var ran, left []results.Row
 	for _, c := range curves {
 		row := results.FromTrial(c.Trial, objectives, c.Trial.Ended)
 		ran = append(ran, row)
 		if last, isCut := cut[row.Index]; isCut {
-			row = results.FromTrial(c.stoppedAt(file, last), objectives, c.Trial.Ended)
+			row = results.FromTrial(c.trialStoppedAt(file, last), objectives, c.Trial.Ended)
 		}
 		left = append(left, row)
 	}
@@ -49,8 +49,8 @@ func (r *Replay) nameBest(file *spec.Spec, curves []Reported, cut map[int64]swee
 	}
 }
 
-// stoppedAt returns the record that the trial would have if it had been stopped at a point of the objective.
-func (c Reported) stoppedAt(file *spec.Spec, last sweeps.Point) *sweeps.Trial {
+// trialStoppedAt returns the record that the trial would have if it had been stopped at a point of the objective.
+func (c Reported) trialStoppedAt(file *spec.Spec, last sweeps.Point) *sweeps.Trial {
 	t, metric := *c.Trial, file.Objective.Name
 	at := slices.IndexFunc(c.Points, func(p sweeps.Point) bool { return p.Step == last.Step && p.Time.Equal(last.Time) && !p.Partial })
 	points := c.Points[:at+1]

@@ -46,7 +46,7 @@ func TestASettledWinnerHasOneValue(t *testing.T) {
 func TestAComparisonHasExactValuesAndEachCaveatOnce(t *testing.T) {
 	s := newSettlingSweep(t, "method: grid\nparameters: {x: {values: [1, 2], role: compare}, lr: {values: [0.0009608619680489896, 0.1, 1]}}").
 		run(func(p sweeps.Params) float64 { return numberOf(p, "x") + numberOf(p, "lr") })
-	wantTexts(t, written(t, Conclude(s.file, s.rows), results.CSV, 0), ",lr=0.0009608619680489896,")
+	wantTexts(t, tableText(t, Conclude(s.file, s.rows), results.CSV, 0), ",lr=0.0009608619680489896,")
 	var b strings.Builder
 	if err := reportOf(&b, s.file, s.rows, ReportOptions{}); err != nil {
 		t.Fatal(err)

@@ -8,8 +8,8 @@ import (
 	"swath/sweeps"
 )
 
-// mostContenders is how many models of each part are kept beside the winner's.
-const mostContenders = 5
+// maxContenders is how many models of each part are kept beside the winner's.
+const maxContenders = 5
 
 // Verdict says what should become of a stored model.
 type Verdict int
@@ -101,7 +101,7 @@ func (p *partRanking) modelsToKeep(stored map[int64]Verdict) map[int64]Verdict {
 		}
 	}
 	for _, s := range p.configurations {
-		keep(s.ranked, Leads)
+		keep(s.rankedTrials, Leads)
 	}
 	if len(kept) == 0 {
 		return nil
@@ -110,33 +110,33 @@ func (p *partRanking) modelsToKeep(stored map[int64]Verdict) map[int64]Verdict {
 	incomplete, complete := p.splitByCompleteness()
 	limit += len(p.front) + len(complete.front)
 	for _, s := range slices.Concat(p.front, complete.front) {
-		keep(s.ranked, Undecided)
+		keep(s.rankedTrials, Undecided)
 	}
-	limit = len(kept) + mostContenders
+	limit = len(kept) + maxContenders
 	if len(complete.configurations) > 0 {
-		keep(complete.configurations[0].ranked, Undecided)
+		keep(complete.configurations[0].rankedTrials, Undecided)
 	}
 	hasOneObjective := p.objectives == nil
 	for _, ranking := range []*partRanking{complete, p} {
 		if hasOneObjective && len(ranking.feasible) > 0 {
-			byLast := slices.Clone(leaderByLastValue(ranking.feasible, p.goal).ranked)
+			byLast := slices.Clone(leaderByLastValue(ranking.feasible, p.goal).rankedTrials)
 			slices.SortStableFunc(byLast, func(a, b rankedTrial) int { return cmp.Compare(a.lastCost, b.lastCost) })
 			keep(byLast, Undecided)
 		}
 	}
 	if s := p.bestExtension(); s != nil {
-		keep(s.ranked, Undecided)
+		keep(s.rankedTrials, Undecided)
 	}
 	for _, s := range incomplete {
 		if meetsConstraints := s.Over == 0; meetsConstraints {
-			keep(s.ranked, Undecided)
+			keep(s.rankedTrials, Undecided)
 		}
 	}
-	seedsCanChangeWinner := hasOneObjective && !complete.noise.identical() && p.takesSeeds()
+	seedsCanChangeWinner := hasOneObjective && !complete.noise.hasIdenticalSeeds() && p.canAddSeeds()
 	if seedsCanChangeWinner {
 		for _, s := range complete.feasible {
 			if s.Rival {
-				keep(s.ranked, Undecided)
+				keep(s.rankedTrials, Undecided)
 			}
 		}
 	}
@@ -173,16 +173,16 @@ func (p *partRanking) splitByCompleteness() (incomplete []*Configuration, comple
 		hasOpenTrial := slices.ContainsFunc(trials, func(index int64) bool { return open[index] })
 		if lacksTrials || hasOpenTrial {
 			incomplete = append(incomplete, s)
-			keys[p.roles.key(s.Params)] = true
+			keys[p.roles.configurationKey(s.Params)] = true
 		}
 	}
 	if incomplete == nil {
 		return nil, p
 	}
-	return incomplete, p.without(keys)
+	return incomplete, p.rerankWithout(keys)
 }
 
-// takesSeeds reports whether extend or settle can repeat the sweep's configurations with other seeds.
-func (p *partRanking) takesSeeds() bool {
+// canAddSeeds reports whether extend or settle can repeat the sweep's configurations with other seeds.
+func (p *partRanking) canAddSeeds() bool {
 	return !p.file.Method.Promotes() && p.file.SeedParameters() != nil && p.file.CannotAddSeeds() == ""
 }

@@ -16,9 +16,9 @@ type roles struct {
 	seeds    []string // whatever the sweep file calls them
 	average  []string // seeds and folds: trials that differ only in these are repetitions of a configuration
 	separate []string // datasets and compared methods: each value has its own ranking
-	// progress has the budget of a multi-fidelity search, followed by the derived parameters, which may depend on it.
-	progress []string
-	named    []spec.ParameterRole // those that the summary reports: all that vary, except the seed and parameters that follow another
+	// budgetParams has the budget of a multi-fidelity search, followed by the derived parameters, which may depend on it.
+	budgetParams  []string
+	reportedRoles []spec.ParameterRole // those that the summary reports: all that vary, except the seed and parameters that follow another
 }
 
 // rolesOf returns the roles of the parameters that vary among the rows. The parameters in tuned are tuned regardless of their roles.
@@ -26,7 +26,7 @@ func rolesOf(file *spec.Spec, rows []results.Row, tuned ...string) (r roles) {
 	names := []string{results.SeedParam}
 	r.configurations = file.Configurations(tuned...)
 	r.seeds = append(file.SeedParameters(), results.SeedParam)
-	r.progress = r.configurations.Budget
+	r.budgetParams = r.configurations.Budget
 	for _, p := range file.Space.Parameters() {
 		if p.Name != results.SeedParam {
 			names = append(names, p.Name)
@@ -39,11 +39,11 @@ func rolesOf(file *spec.Spec, rows []results.Row, tuned ...string) (r roles) {
 			continue
 		}
 		if name != results.SeedParam || role.Role != spec.Average {
-			if !differ(rows, name) {
+			if !paramVaries(rows, name) {
 				continue
 			}
 			if role.Follows == "" {
-				r.named = append(r.named, role)
+				r.reportedRoles = append(r.reportedRoles, role)
 			}
 		}
 		if role.Role == spec.Average {
@@ -55,8 +55,8 @@ func rolesOf(file *spec.Spec, rows []results.Row, tuned ...string) (r roles) {
 	return r
 }
 
-// differ reports whether the rows differ in a parameter.
-func differ(rows []results.Row, name string) bool {
+// paramVaries reports whether the rows differ in a parameter.
+func paramVaries(rows []results.Row, name string) bool {
 	for i := range rows {
 		if pointKey(rows[i].Params, name) != pointKey(rows[0].Params, name) {
 			return true
@@ -75,20 +75,20 @@ func pointKey(params sweeps.Params, names ...string) string {
 	return string(key)
 }
 
-// key identifies the configuration of a trial.
-func (r roles) key(params sweeps.Params) string { return r.configurations.Key(params) }
+// configurationKey identifies the configuration of a trial.
+func (r roles) configurationKey(params sweeps.Params) string { return r.configurations.Key(params) }
 
-// isNoSeed is true for folds, for example.
-func (r roles) isNoSeed(name string) bool { return !slices.Contains(r.seeds, name) }
+// isNotSeed is true for folds, for example.
+func (r roles) isNotSeed(name string) bool { return !slices.Contains(r.seeds, name) }
 
-// besidesSeed returns the parameters in which the trials of a configuration differ, other than the one called seed.
-func (r roles) besidesSeed() []string {
-	return slices.DeleteFunc(slices.Concat(r.average, r.progress), func(name string) bool { return name == results.SeedParam })
+// foldAndBudgetParams returns the parameters in which the trials of a configuration differ, other than the one called seed.
+func (r roles) foldAndBudgetParams() []string {
+	return slices.DeleteFunc(slices.Concat(r.average, r.budgetParams), func(name string) bool { return name == results.SeedParam })
 }
 
-// ofRole returns the names of the reported parameters that have one of the roles.
-func (r roles) ofRole(roles ...spec.Role) (names []string) {
-	for _, p := range r.named {
+// namesWithRole returns the names of the reported parameters that have one of the roles.
+func (r roles) namesWithRole(roles ...spec.Role) (names []string) {
+	for _, p := range r.reportedRoles {
 		if slices.Contains(roles, p.Role) {
 			names = append(names, p.Name)
 		}
@@ -97,38 +97,38 @@ func (r roles) ofRole(roles ...spec.Role) (names []string) {
 }
 
 // partNames returns the parameters whose values each have their own ranking: the separate and the compared ones.
-func (r roles) partNames() []string { return r.ofRole(spec.Separate, spec.Compared) }
+func (r roles) partNames() []string { return r.namesWithRole(spec.Separate, spec.Compared) }
 
 // comparedNames returns the parameters whose values are compared after each was tuned.
-func (r roles) comparedNames() []string { return r.ofRole(spec.Compared) }
+func (r roles) comparedNames() []string { return r.namesWithRole(spec.Compared) }
 
 // budget returns how long a trial of a multi-fidelity search trained, and 0 for other methods.
 func (r roles) budget(row *results.Row) float64 {
-	if r.progress == nil {
+	if r.budgetParams == nil {
 		return 0
 	}
-	v, _ := row.Params.Get(r.progress[0])
+	v, _ := row.Params.Get(r.budgetParams[0])
 	n, _ := results.AsNumber(v)
 	return n
 }
 
-// latest drops the trials of a multi-fidelity search that a longer finished trial of the same configuration supersedes.
-func (r roles) latest(rows []results.Row) []results.Row {
-	if r.progress == nil {
+// dropSupersededTrials drops the trials of a multi-fidelity search that a longer finished trial of the same configuration supersedes.
+func (r roles) dropSupersededTrials(rows []results.Row) []results.Row {
+	if r.budgetParams == nil {
 		return rows
 	}
 	reached := map[string]float64{}
 	for i := range rows {
 		if row := &rows[i]; row.State == sweeps.TrialFinished {
-			key := r.key(row.Params)
+			key := r.configurationKey(row.Params)
 			reached[key] = math.Max(reached[key], r.budget(row))
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(rows), func(row results.Row) bool { return r.budget(&row) < reached[r.key(row.Params)] })
+	return slices.DeleteFunc(slices.Clone(rows), func(row results.Row) bool { return r.budget(&row) < reached[r.configurationKey(row.Params)] })
 }
 
-// split groups the rows by the values of the separate parameters, in ascending order. It returns nil if there is only one group.
-func (r roles) split(rows []results.Row) [][]results.Row {
+// splitIntoParts groups the rows by the values of the separate parameters, in ascending order. It returns nil if there is only one group.
+func (r roles) splitIntoParts(rows []results.Row) [][]results.Row {
 	if r.separate == nil {
 		return nil
 	}
@@ -140,9 +140,9 @@ func (r roles) split(rows []results.Row) [][]results.Row {
 	return parts
 }
 
-// each is like split, but also returns a single group.
-func (r roles) each(rows []results.Row) [][]results.Row {
-	if parts := r.split(rows); parts != nil {
+// partsOrAll is like split, but also returns a single group.
+func (r roles) partsOrAll(rows []results.Row) [][]results.Row {
+	if parts := r.splitIntoParts(rows); parts != nil {
 		return parts
 	}
 	return [][]results.Row{rows}
@@ -172,9 +172,9 @@ func compareParams(a, b sweeps.Params, names []string) int {
 	})
 }
 
-func count[T any](list []T, is func(T) bool) (n int) {
+func count[T any](list []T, matches func(T) bool) (n int) {
 	for _, v := range list {
-		if is(v) {
+		if matches(v) {
 			n++
 		}
 	}

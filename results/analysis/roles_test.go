@@ -12,8 +12,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// parsed returns a sweep file that maximizes acc, and numbers the rows.
-func parsed(t *testing.T, more string, rows []results.Row) *spec.Spec {
+// sweepFileFor returns a sweep file that maximizes acc, and numbers the rows.
+func sweepFileFor(t *testing.T, more string, rows []results.Row) *spec.Spec {
 	t.Helper()
 	file, err := spec.Parse([]byte("program: x\nmetric: {name: acc, goal: maximize}\n"+more), "s.yaml")
 	if err != nil {
@@ -25,8 +25,8 @@ func parsed(t *testing.T, more string, rows []results.Row) *spec.Spec {
 	return file
 }
 
-// printed returns the summary that ends a run.
-func printed(t *testing.T, file *spec.Spec, rows []results.Row, opt ReportOptions) string {
+// reportText returns the summary that ends a run.
+func reportText(t *testing.T, file *spec.Spec, rows []results.Row, opt ReportOptions) string {
 	t.Helper()
 	var b strings.Builder
 	if err := reportOf(&b, file, rows, opt); err != nil {
@@ -47,7 +47,7 @@ func contains(t *testing.T, text string, parts ...string) {
 // foldRows has lr 0.1 with a mean of 0.82, and lr 0.3 with a mean of 0.68 but the best single trial.
 func foldRows(params func(fold int64) []any) (rows []results.Row) {
 	for i, acc := range []float64{0.80, 0.81, 0.82, 0.83, 0.84, 0.60, 0.90, 0.62, 0.63, 0.65} {
-		rows = append(rows, tried(acc, append(params(int64(i%5)), "lr", []float64{0.1, 0.3}[i/5])...))
+		rows = append(rows, finishedRow(acc, append(params(int64(i%5)), "lr", []float64{0.1, 0.3}[i/5])...))
 	}
 	return rows
 }
@@ -67,12 +67,12 @@ func TestAveragedParameters(t *testing.T) {
 		{"fold: " + values + ", role: tune}", func(v int64) []any { return []any{"fold", v} }, "fold 1, lr 0.3", ""},
 	} {
 		rows := foldRows(c.params)
-		file := parsed(t, "method: grid\nparameters: {lr: {values: [0.1, 0.3]}, "+c.parameter+"}\n", rows)
+		file := sweepFileFor(t, "method: grid\nparameters: {lr: {values: [0.1, 0.3]}, "+c.parameter+"}\n", rows)
 		found := Conclude(file, rows)
 		if best := found.Configurations[0].Name; best != c.best {
 			t.Errorf("%s: the best is %s, want %s", c.parameter, best, c.best)
 		}
-		text := printed(t, file, rows, ReportOptions{})
+		text := reportText(t, file, rows, ReportOptions{})
 		if strings.Contains(text, "Results are averaged over "+c.inferred) != (c.inferred != "") {
 			t.Errorf("%s: the inferred role is that of %q:\n%s", c.parameter, c.inferred, text)
 		}
@@ -81,7 +81,7 @@ func TestAveragedParameters(t *testing.T) {
 
 func TestGroupsByAnAveragedParameter(t *testing.T) {
 	rows := foldRows(func(v int64) []any { return []any{"fold", v} })
-	file := parsed(t, "method: grid\nparameters: {lr: {values: [0.1, 0.3]}, fold: {values: [0, 1, 2, 3, 4]}}\n", rows)
+	file := sweepFileFor(t, "method: grid\nparameters: {lr: {values: [0.1, 0.3]}, fold: {values: [0, 1, 2, 3, 4]}}\n", rows)
 	best := Conclude(file, rows).By([]string{"fold"}).Configurations[0]
 	expect(t, "the mean of the easiest fold", best.Mean, 0.855)
 	if list := ImportancesOf(file, rows); list.Trials != 2 {
@@ -94,11 +94,11 @@ func TestMissingFoldIsAdjustedFor(t *testing.T) {
 	var rows []results.Row
 	for x := range int64(3) {
 		for fold, level := range []float64{0.5, 0.8, 0.85, 0.9} {
-			rows = append(rows, tried(level-0.01*float64(x)+0.0003*math.Sin(float64(7*fold)+float64(x*x)), "x", x, "fold", int64(fold)))
+			rows = append(rows, finishedRow(level-0.01*float64(x)+0.0003*math.Sin(float64(7*fold)+float64(x*x)), "x", x, "fold", int64(fold)))
 		}
 	}
 	rows[8].State, rows[8].Class, rows[8].Best, rows[8].Metrics = sweeps.TrialFailed, sweeps.ClassExit, nil, nil
-	c := Conclude(parsed(t, "method: grid\nparameters: {x: {values: [0, 1, 2]}, fold: {values: [0, 1, 2, 3]}}\n", rows), rows)
+	c := Conclude(sweepFileFor(t, "method: grid\nparameters: {x: {values: [0, 1, 2]}, fold: {values: [0, 1, 2, 3]}}\n", rows), rows)
 	if last := c.Configurations[2]; last.Name != "x 2" || last.Rival || math.Abs(float64(last.Behind)-0.02) > 0.001 {
 		t.Errorf("the last configuration is %+v, want x 2 behind by 0.02", last)
 	}
@@ -113,17 +113,17 @@ func TestSeparateParameters(t *testing.T) {
 	}{{"mnist", 0.95, -0.1}, {"cifar", 0.5, 0.1}} {
 		for _, lr := range []float64{0.1, 0.3} {
 			for seed := range int64(3) {
-				rows = append(rows, tried(d.level+d.slope*lr+0.001*math.Sin(float64(len(rows)*len(rows))), "dataset", d.name, "lr", lr, "seed", seed))
+				rows = append(rows, finishedRow(d.level+d.slope*lr+0.001*math.Sin(float64(len(rows)*len(rows))), "dataset", d.name, "lr", lr, "seed", seed))
 			}
 		}
 	}
-	file := parsed(t, "method: grid\nrepeat: 3\nlabels: {acc: {text: Accuracy, factor: 100}}\nparameters: {lr: {values: [0.1, 0.3]}, dataset: {values: [mnist, cifar]}}\n", rows)
+	file := sweepFileFor(t, "method: grid\nrepeat: 3\nlabels: {acc: {text: Accuracy, factor: 100}}\nparameters: {lr: {values: [0.1, 0.3]}, dataset: {values: [mnist, cifar]}}\n", rows)
 	c := Conclude(file, rows)
 	contains(t, c.Answer, "The best configuration is lr=0.3 for dataset=cifar; lr=0.1 for dataset=mnist.", "kept separate for each dataset (inferred")
 	contains(t, strings.Join(c.Labelled(file.Labels).Table.Lines(0), "\n"), "tuned Accuracy", "\ncifar      5")
 	contains(t, strings.Join(c.Told(), "\n"), "lr for dataset=cifar: 0.3 is 0.02", "lr for dataset=mnist: 0.1 is 0.02")
 	contains(t, c.Standing(0), "for dataset=mnist, lr=0.1 reaches", "the best of all")
-	contains(t, printed(t, file, rows, ReportOptions{}), "\nbest trial for dataset=cifar: ", "\nbest trial for dataset=mnist: ")
+	contains(t, reportText(t, file, rows, ReportOptions{}), "\nbest trial for dataset=cifar: ", "\nbest trial for dataset=mnist: ")
 	if slices.ContainsFunc(c.Effects, func(e Effect) bool { return e.Parameter == "dataset" }) || c.Count != 4 {
 		t.Errorf("there are %d configurations with the effects %q", c.Count, c.Told())
 	}
@@ -144,13 +144,13 @@ func TestBudgetIsProgress(t *testing.T) {
 	for i := range 27 {
 		lr, batch := random.Float64(), int64(32<<(i%3))
 		for epochs := int64(1); epochs <= 9 && i%int(epochs) == 0; epochs *= 3 {
-			rows = append(rows, tried(0.1*float64(epochs)-0.01*lr, "lr", lr, "batch", batch, "epochs", epochs))
+			rows = append(rows, finishedRow(0.1*float64(epochs)-0.01*lr, "lr", lr, "batch", batch, "epochs", epochs))
 		}
 	}
-	file := parsed(t, "method: asha\nbudget: epochs\nrun_cap: 40\nparameters: {lr: {min: 0.0, max: 1.0}, batch: {values: [32, 64, 128]}, epochs: {min: 1, max: 9}}\n", rows)
+	file := sweepFileFor(t, "method: asha\nbudget: epochs\nrun_cap: 40\nparameters: {lr: {min: 0.0, max: 1.0}, batch: {values: [32, 64, 128]}, epochs: {min: 1, max: 9}}\n", rows)
 	c := Conclude(file, rows)
-	if best := c.Configurations[0]; c.Count != 27 || len(c.compared) != 3 || slices.Contains(c.Names, "epochs") || rows[best.Trials[0]].Params["epochs"] != int64(9) {
-		t.Errorf("%d of %d configurations are ranked by %q, and the best is %+v", len(c.compared), c.Count, c.Names, best)
+	if best := c.Configurations[0]; c.Count != 27 || len(c.feasible) != 3 || slices.Contains(c.Names, "epochs") || rows[best.Trials[0]].Params["epochs"] != int64(9) {
+		t.Errorf("%d of %d configurations are ranked by %q, and the best is %+v", len(c.feasible), c.Count, c.Names, best)
 	}
 	contains(t, c.Answer, "Only configurations that reached epochs=9 are ranked.")
 	if told := strings.Join(c.Told(), "\n"); strings.Contains(told, "better") {

@@ -34,8 +34,8 @@ type Check struct {
 
 // SuggestCheck returns the check that all views suggest, or nil if no winner rests on a single seed, or if seeds cannot help.
 func (r Ranking) SuggestCheck() *Check {
-	file := r.whole.file
-	canCheck := r.whole.takesSeeds() && file.Front() == nil && file.Settle == nil
+	file := r.root.file
+	canCheck := r.root.canAddSeeds() && file.Front() == nil && file.Settle == nil
 	if !canCheck || !slices.ContainsFunc(r.parts(), (*partRanking).needsCheck) {
 		return nil
 	}
@@ -44,7 +44,7 @@ func (r Ranking) SuggestCheck() *Check {
 		check.Best = max(check.Best, min(part.candidateCount(), checkBest))
 	}
 	check.Indices = r.Top(check.Best)
-	added, err := AddSeeds(file, r.whole.rows, sweeps.MoreSeeds{Indices: check.Indices, Total: checkSeeds})
+	added, err := AddSeeds(file, r.root.rows, sweeps.MoreSeeds{Indices: check.Indices, Total: checkSeeds})
 	if err != nil || len(added) == 0 {
 		return nil
 	}
@@ -54,13 +54,13 @@ func (r Ranking) SuggestCheck() *Check {
 
 // candidateCount returns how many configurations of a part could be the best one.
 func (p *partRanking) candidateCount() int {
-	return len(p.feasible) + count(p.configurations, (*Configuration).pruned)
+	return len(p.feasible) + count(p.configurations, (*Configuration).isPruned)
 }
 
 // needsCheck reports whether the winner of a part was selected by a single seed. A user who trained it longer has already chosen it.
 func (p *partRanking) needsCheck() bool {
-	hasRivals := p.candidateCount() > 1 || p.roles.comparedNames() != nil
-	if len(p.feasible) == 0 || !hasRivals || allTied(p.feasible) {
+	hasAlternatives := p.candidateCount() > 1 || p.roles.comparedNames() != nil
+	if len(p.feasible) == 0 || !hasAlternatives || allTied(p.feasible) {
 		return false
 	}
 	winner, seedNames := p.feasible[0], p.file.SeedsToChange()
@@ -74,11 +74,11 @@ func (p *partRanking) needsCheck() bool {
 // checkRecord separates the results of a configuration from before a check from those that the check added.
 type checkRecord struct {
 	*Configuration
-	before     []float64
-	costBefore float64
-	checked    bool
-	firstAdded int64          // the index of the first trial with an added seed
-	added      []*results.Row // those with a result
+	valuesBeforeCheck []float64
+	costBefore        float64
+	checked           bool
+	firstAdded        int64          // the index of the first trial with an added seed
+	addedTrials       []*results.Row // those with a result
 }
 
 // recordsBeforeCheck returns the checked configurations, and the others that could win, in their order before any seeds were added.
@@ -90,23 +90,23 @@ func (p *partRanking) recordsBeforeCheck(list []*Configuration, rows []results.R
 	}
 	for i := range rows {
 		r, record := &rows[i], of[owners[i]]
-		v, hasResult := p.value(r)
-		hasResult = hasResult && !p.unpromoted(r)
+		v, hasResult := p.resultOf(r)
+		hasResult = hasResult && !p.isUnpromoted(r)
 		switch {
 		case r.Origin == sweeps.OriginRepeated:
 			record.checked = true
 			record.firstAdded = min(record.firstAdded, r.Index)
 			if hasResult && !r.Stopped() {
-				record.added = append(record.added, r)
+				record.addedTrials = append(record.addedTrials, r)
 			}
 		case hasResult:
-			record.before = append(record.before, v)
+			record.valuesBeforeCheck = append(record.valuesBeforeCheck, v)
 		}
 	}
 	for _, s := range list {
-		if record := of[s]; len(record.before) > 0 && (record.checked || s.competesWith(list[0])) {
-			slices.Sort(record.before) // the order of the rows must not change a rounding error, and with it a tie
-			record.costBefore = p.goal.Cost(MeanOf(record.before, "").Value)
+		if record := of[s]; len(record.valuesBeforeCheck) > 0 && (record.checked || s.competesWith(list[0])) {
+			slices.Sort(record.valuesBeforeCheck) // the order of the rows must not change a rounding error, and with it a tie
+			record.costBefore = p.goal.Cost(MeanOf(record.valuesBeforeCheck, "").Value)
 			records = append(records, record)
 		}
 	}
@@ -138,7 +138,7 @@ func findLeaders(records []*checkRecord) (leaders, behind []*checkRecord) {
 // applyCheck moves the checked leaders of an ordered list ahead of the unchecked configurations that were behind them.
 func (p *partRanking) applyCheck(list []*Configuration, rows []results.Row, owners []*Configuration) {
 	isAdded := func(r results.Row) bool { return r.Origin == sweeps.OriginRepeated }
-	ranksOneFinalResult := p.goal != "" && p.at == nil && p.file.Front() == nil
+	ranksOneFinalResult := p.goal != "" && p.valuesAtStep == nil && p.file.Front() == nil
 	if !ranksOneFinalResult || !slices.ContainsFunc(rows, isAdded) {
 		return
 	}
@@ -154,7 +154,7 @@ func (p *partRanking) applyCheck(list []*Configuration, rows []results.Row, owne
 	slices.SortFunc(leaders, func(a, b *checkRecord) int {
 		return cmp.Or(p.compareMeans(a.Configuration, b.Configuration), cmp.Compare(a.Trials[0], b.Trials[0]))
 	})
-	winner, added := leaders[0].Configuration, p.addedSeeds(leaders)
+	winner, added := leaders[0].Configuration, p.addedSeedResults(leaders)
 	for _, record := range behind {
 		overtakes := p.compareMeans(record.Configuration, winner) < 0 && p.beatsAddedSeeds(record, added, min(len(behind), maxChallengers))
 		record.Unchecked = !overtakes
@@ -171,19 +171,19 @@ func (p *partRanking) applyCheck(list []*Configuration, rows []results.Row, owne
 	copy(list, slices.Concat(ahead, rest))
 }
 
-// addedSeeds returns the results of the first leader's added seeds, with the noise of those of all leaders. It is nil if there are none.
-func (p *partRanking) addedSeeds(leaders []*checkRecord) *Configuration {
-	if len(leaders[0].added) == 0 {
+// addedSeedResults returns the results of the first leader's added seeds, with the noise of those of all leaders. It is nil if there are none.
+func (p *partRanking) addedSeedResults(leaders []*checkRecord) *Configuration {
+	if len(leaders[0].addedTrials) == 0 {
 		return nil
 	}
 	var list []*Configuration
 	seeds := map[string]int{}
 	for _, l := range leaders {
 		s := &Configuration{goals: map[string][]float64{}}
-		for _, r := range l.added {
-			p.include(s, r, seeds)
+		for _, r := range l.addedTrials {
+			p.addTrial(s, r, seeds)
 		}
-		s.finish()
+		s.computeMeans()
 		list = append(list, s)
 	}
 	fitNoise(withResult(list), len(seeds))
@@ -195,14 +195,14 @@ func (p *partRanking) beatsAddedSeeds(unchecked *checkRecord, added *Configurati
 	if added == nil {
 		return false
 	}
-	variance, freedom := added.noise.of(added)
+	variance, freedom := added.noise.varianceOf(added)
 	lead := Estimate{
 		Value:    p.goal.Cost(float64(added.Mean)) - unchecked.costBefore,
-		variance: variance/float64(added.Count) + variance/float64(len(unchecked.before)),
+		variance: variance/float64(added.Count) + variance/float64(len(unchecked.valuesBeforeCheck)),
 		freedom:  freedom,
 	}
-	if b := added.noise.blocks; b != nil { // the two ran with different seeds, so their shifts do not cancel
-		lead.shared = b.half
+	if b := added.noise.seedShifts; b != nil { // the two ran with different seeds, so their shifts do not cancel
+		lead.seedShiftHalfWidth = b.halfWidth
 	}
 	return lead.Value > lead.Half(among)
 }

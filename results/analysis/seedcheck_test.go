@@ -42,7 +42,7 @@ func (s *settlingSweep) wantOrder(want string) {
 	s.t.Helper()
 	reversed := slices.Clone(s.rows)
 	slices.Reverse(reversed)
-	for _, list := range [][]*Configuration{Conclude(s.file, s.rows).Configurations, Rank(s.file, reversed).whole.configurations} {
+	for _, list := range [][]*Configuration{Conclude(s.file, s.rows).Configurations, Rank(s.file, reversed).root.configurations} {
 		got := ""
 		for _, configuration := range list {
 			got += fmt.Sprint(" ", configuration.Params["x"])
@@ -75,7 +75,7 @@ func TestACheckEndsInAnAnswer(t *testing.T) {
 		}
 		s.wantOrder("1 2 0 3? 4?")
 		s.wantSummary("is x=1, with loss", "fewer seeds rank below the winner")
-		if c := Conclude(s.file, s.rows); c.Ranking().SuggestCheck() != nil || c.lastValues() != "" {
+		if c := Conclude(s.file, s.rows); c.Ranking().SuggestCheck() != nil || c.lastValueWinnerNote() != "" {
 			t.Errorf("the checked ranking is still in doubt: %s", c.Answer)
 		}
 	})
@@ -213,7 +213,7 @@ func checkRegret(t *testing.T, tasks []checkTask) (checked, byMean float64) {
 			losses := task(rng)
 			s := sweep.run(func(p sweeps.Params) float64 { return losses[int(numberOf(p, "x"))][int(numberOf(p, "seed"))] })
 			s.addSeeds(checkSeeds, Rank(s.file, s.rows).Top(checkBest)...)
-			ranked := Rank(s.file, s.rows).whole.configurations
+			ranked := Rank(s.file, s.rows).root.configurations
 			best, bestMean := losses[0], ranked[0]
 			for i, seeds := range losses {
 				if mean(seeds[:7]) < mean(best[:7]) {
@@ -332,7 +332,7 @@ func TestATieIsNoRepeatedDefaultSeed(t *testing.T) {
 		return numberOf(p, "x") + math.Mod(numberOf(p, "seed"), 2+numberOf(p, "x"))/10
 	})
 	s.addSeeds(3, 0, 1)
-	if note := Conclude(s.file, s.rows).repeatedSeed(); note != "" {
+	if note := Conclude(s.file, s.rows).repeatedSeedNote(); note != "" {
 		t.Error(note)
 	}
 }

@@ -27,11 +27,11 @@ func AddSeeds(file *spec.Spec, rows []results.Row, request sweeps.MoreSeeds) (li
 		selected[index] = true
 	}
 	roles := rolesOf(file, rows)
-	for _, part := range roles.each(rows) {
+	for _, part := range roles.partsOrAll(rows) {
 		table := newSeedTable(file, part, roles, selected)
 		table.defaultSeed = request.DefaultSeed
-		for _, e := range table.all {
-			list = append(list, table.moreSeeds(e, spec.Planned, cmp.Or(request.Additional, request.Total-len(e.seeds)))...)
+		for _, e := range table.candidates {
+			list = append(list, table.planSeeds(e, spec.Planned, cmp.Or(request.Additional, request.Total-len(e.seeds)))...)
 			if len(list) > maxAddedTrials {
 				return nil, fmt.Errorf("%w: this would add more than %d trials; hint: select fewer configurations or seeds", sweeps.ErrInvalid, maxAddedTrials)
 			}
@@ -45,10 +45,10 @@ func AddSeeds(file *spec.Spec, rows []results.Row, request sweeps.MoreSeeds) (li
 type seedTable struct {
 	file        *spec.Spec
 	roles       roles
-	seedNames   []string   // the parameters that a repetition changes
-	defaultSeed string     // see [sweeps.MoreSeeds]
-	all         []*entrant // in the order of their first trials
-	folds       []fold     // of all configurations
+	seedNames   []string     // the parameters that a repetition changes
+	defaultSeed string       // see [sweeps.MoreSeeds]
+	candidates  []*candidate // in the order of their first trials
+	folds       []fold       // of all configurations
 }
 
 // fold is a combination of the averaged parameters other than seeds, by dotted name. Each seed runs with every fold.
@@ -57,9 +57,9 @@ type fold struct {
 	values map[string]any
 }
 
-// entrant is a configuration with its seeds.
-type entrant struct {
-	first         *results.Row
+// candidate is a configuration with its seeds.
+type candidate struct {
+	firstTrial    *results.Row
 	folds         []fold
 	seeds         []*seedRun
 	configuration *Configuration // its standing in the last ranking
@@ -76,8 +76,10 @@ type seedRun struct {
 	pending, interrupted bool // a trial has not ended; a trial was canceled or discarded
 }
 
-// lost reports whether the seed ended without a result, for another reason than a user's command.
-func (s *seedRun) lost() bool { return math.IsNaN(s.mean) && !s.pending && !s.interrupted }
+// endedWithoutResult reports whether the seed ended without a result, for another reason than a user's command.
+func (s *seedRun) endedWithoutResult() bool {
+	return math.IsNaN(s.mean) && !s.pending && !s.interrupted
+}
 
 // newSeedTable groups the trials of a part. Unless selected is nil, it keeps only the configurations that have one of those trials.
 func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map[int64]bool) *seedTable {
@@ -87,7 +89,7 @@ func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map
 	// A parameter that follows another one may follow the seed, so it does not identify a fold.
 	keyNames := slices.DeleteFunc(slices.Clone(foldNames), func(name string) bool { return file.RoleOf(name).Follows != "" })
 	keyOf := func(row *results.Row) string { // seeds repeat one budget of a configuration
-		return roles.key(row.Params.Without(t.seedNames...)) + sweeps.FormatValue(roles.budget(row))
+		return roles.configurationKey(row.Params.Without(t.seedNames...)) + sweeps.FormatValue(roles.budget(row))
 	}
 	sorted, wanted := make([]*results.Row, len(rows)), map[string]bool{}
 	for i := range rows {
@@ -97,7 +99,7 @@ func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map
 		}
 	}
 	slices.SortFunc(sorted, func(a, b *results.Row) int { return cmp.Compare(a.Index, b.Index) })
-	entrants, phaseOf := map[string]*entrant{}, file.Phases()
+	candidates, phaseOf := map[string]*candidate{}, file.Phases()
 	for _, row := range sorted {
 		f := fold{pointKey(row.Params, keyNames...), map[string]any{}}
 		for _, name := range foldNames {
@@ -113,13 +115,13 @@ func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map
 		if selected != nil && !wanted[key] {
 			continue
 		}
-		e := entrants[key]
+		e := candidates[key]
 		if e == nil {
-			e = &entrant{first: row}
-			entrants[key] = e
-			t.all = append(t.all, e)
+			e = &candidate{firstTrial: row}
+			candidates[key] = e
+			t.candidates = append(t.candidates, e)
 		}
-		e.add(row, pointKey(row.Params, t.seedNames...), phaseOf(row.Origin, row.Params), file.Objective.Name)
+		e.addTrial(row, pointKey(row.Params, t.seedNames...), phaseOf(row.Origin, row.Params), file.Objective.Name)
 		e.folds = withFold(e.folds, f)
 	}
 	return t
@@ -132,8 +134,8 @@ func withFold(list []fold, f fold) []fold {
 	return append(list, f)
 }
 
-// add adds a trial to the run of its seed.
-func (e *entrant) add(row *results.Row, seed string, phase spec.Phase, metric string) {
+// addTrial adds a trial to the run of its seed.
+func (e *candidate) addTrial(row *results.Row, seed string, phase spec.Phase, metric string) {
 	at := slices.IndexFunc(e.seeds, func(s *seedRun) bool { return s.key == seed })
 	if at < 0 {
 		at, e.seeds = len(e.seeds), append(e.seeds, &seedRun{key: seed, phase: phase})
@@ -152,17 +154,17 @@ func (e *entrant) add(row *results.Row, seed string, phase spec.Phase, metric st
 	}
 }
 
-// in returns the entrant's seeds of some phases.
-func (e *entrant) in(phases ...spec.Phase) []*seedRun {
+// seedsIn returns the entrant's seeds of some phases.
+func (e *candidate) seedsIn(phases ...spec.Phase) []*seedRun {
 	return slices.DeleteFunc(slices.Clone(e.seeds), func(s *seedRun) bool { return !slices.Contains(phases, s.phase) })
 }
 
-// moreSeeds plans n more seeds of a configuration, each with every fold. All configurations take the seeds of a phase in the same order,
+// planSeeds plans n more seeds of a configuration, each with every fold. All configurations take the seeds of a phase in the same order,
 // so they are compared on equal seeds.
-func (t *seedTable) moreSeeds(e *entrant, phase spec.Phase, n int) (list []spec.Repetition) {
+func (t *seedTable) planSeeds(e *candidate, phase spec.Phase, n int) (list []spec.Repetition) {
 	// A search or a user may have run only one fold of the configuration, whereas a grid lacks only those that its constraints exclude.
 	folds := t.folds
-	if t.file.Method == spec.Grid && !e.first.Origin.Extends() {
+	if t.file.Method == spec.Grid && !e.firstTrial.Origin.Extends() {
 		folds = e.folds
 	}
 	used := map[string]bool{}
@@ -182,7 +184,7 @@ func (t *seedTable) moreSeeds(e *entrant, phase spec.Phase, n int) (list []spec.
 			continue
 		}
 		for _, f := range folds {
-			list = append(list, spec.Repetition{Of: e.first.Index, Params: e.first.Params, Values: f.values, Phase: phase, Seed: seed})
+			list = append(list, spec.Repetition{Of: e.firstTrial.Index, Params: e.firstTrial.Params, Values: f.values, Phase: phase, Seed: seed})
 		}
 		n--
 	}

@@ -14,13 +14,13 @@ import (
 	"swath/sweeps/spec"
 )
 
-// say writes the summary as text.
-func (c *Conclusion) say() {
+// composeText writes the summary as text.
+func (c *Conclusion) composeText() {
 	c.Settle = c.settlement()
-	said := c.sentences()
-	c.lead = said[0]
-	c.remarks = said[1:]
-	c.Notes = c.notes()
+	sentences := c.mainSentences()
+	c.leadSentence = sentences[0]
+	c.remarks = sentences[1:]
+	c.Notes = c.collectNotes()
 	own := slices.Clone(c.Notes)
 	c.Notes = append(c.Notes, c.partNotes()...)
 	c.Moving = c.convergenceWarning()
@@ -30,16 +30,16 @@ func (c *Conclusion) say() {
 	if len(c.Parts) > 0 {
 		c.OwnNotes = own
 	}
-	c.Answer = strings.Join(slices.Concat(said, c.Notes), " ")
+	c.Answer = strings.Join(slices.Concat(sentences, c.Notes), " ")
 }
 
 // Headline returns the summary's text without its notes.
 func (c *Conclusion) Headline() string {
-	return strings.Join(append([]string{c.lead}, c.remarks...), " ")
+	return strings.Join(append([]string{c.leadSentence}, c.remarks...), " ")
 }
 
 // Lead returns the first sentence of the headline, without the configurations that a table shows better.
-func (c *Conclusion) Lead() string { return cmp.Or(c.shortLead, c.lead) }
+func (c *Conclusion) Lead() string { return cmp.Or(c.shortLead, c.leadSentence) }
 
 // bestValue is the default of [Conclusion.Rule].
 const bestValue = "best value"
@@ -47,110 +47,110 @@ const bestValue = "best value"
 // RuleOf names the value of a curve that counts for a metric with a goal.
 func RuleOf(file *spec.Spec, metric string) string { return file.Counting(metric).String() }
 
-// name lists a configuration's values of the parameters that vary.
-func (c *Conclusion) name(s *Configuration) string {
+// configurationLabel lists a configuration's values of the parameters that vary.
+func (c *Conclusion) configurationLabel(s *Configuration) string {
 	if c.usesDefaults(s) {
 		return "the baseline"
 	}
-	return c.namer.describe(s.Params, c.Names, c.Configurations)
+	return c.namer.formatParams(s.Params, c.Names, c.Configurations)
 }
 
 // setNames sets a configuration's label and its released name.
 func (c *Conclusion) setNames(s *Configuration) {
-	s.Label = c.name(s)
+	s.Label = c.configurationLabel(s)
 	s.Name = s.Label
 	if !c.usesDefaults(s) {
-		s.Name = c.namer.releasedName(s.Params, c.Names)
+		s.Name = c.namer.jsonName(s.Params, c.Names)
 	}
 }
 
-// sentences returns the main sentences of the summary.
-func (c *Conclusion) sentences() (said []string) {
-	say := func(format string, args ...any) { said = append(said, fmt.Sprintf(format, args...)) }
+// mainSentences returns the main sentences of the summary.
+func (c *Conclusion) mainSentences() (sentences []string) {
+	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
 	best := c.Configurations[0]
-	metric := c.namer.called(c.Metric)
-	result, basis := c.stated(best)
+	metric := c.namer.displayName(c.Metric)
+	result, basis := c.describeResult(best)
 	reached := fmt.Sprintf("%s %s (%s)", metric, result, basis)
 	extreme := "lowest"
 	if c.Goal == sweeps.Maximize {
 		extreme = "highest"
 	}
 	leading := "the " + extreme + " " + reached
-	if c.ranking.freshRuns() != nil || c.outscoring() != nil { // another configuration may have a better mean
+	if c.ranking.freshSeedRuns() != nil || c.firstWithBetterMean() != nil { // another configuration may have a better mean
 		leading = reached
 	}
 	switch {
 	case c.Goal == "":
-		say("The sweep file does not specify whether to minimize or maximize %s.", metric)
+		add("The sweep file does not specify whether to minimize or maximize %s.", metric)
 	case c.Table != nil:
-		said = c.tableSentences()
+		sentences = c.tableSentences()
 	case c.Parts != nil:
-		said = c.partSentences()
+		sentences = c.partSentences()
 	case len(c.Names) == 0:
-		say("The trials reach %s.", reached)
-	case len(c.compared) == 0:
-		say("No configuration meets the metric constraints. The closest is %s, with %s.", best.Label, reached)
+		add("The trials reach %s.", reached)
+	case len(c.feasible) == 0:
+		add("No configuration meets the metric constraints. The closest is %s, with %s.", best.Label, reached)
 	case len(c.Tradeoffs) > 0:
-		say("%s", c.traded())
+		add("%s", c.paretoFrontSentence())
 		c.shortLead = "Pareto front: " + plural.Count(len(c.Tradeoffs), "configuration") + "."
-	case allTied(c.compared):
-		say("No configuration is best: all %d have the same %s, %s.", len(c.compared), metric, results.FormatNumber(float64(best.Mean)))
+	case allTied(c.feasible):
+		add("No configuration is best: all %d have the same %s, %s.", len(c.feasible), metric, results.FormatNumber(float64(best.Mean)))
 	case c.file.Adjusts():
-		said = c.populationSentences(extreme)
+		sentences = c.populationSentences(extreme)
 	default:
 		subject := "The best configuration"
 		if c.constraints != "" {
 			subject += " that meets the constraint " + c.constraints
 		}
-		say("%s is %s, with %s.", subject, best.Label, leading)
-		said = slices.Concat(said, c.infeasibleSentences(best), c.contenderSentences())
+		add("%s is %s, with %s.", subject, best.Label, leading)
+		sentences = slices.Concat(sentences, c.infeasibleSentences(best), c.contenderSentences())
 		c.shortLead = subject + " has " + reached + "."
 	}
-	said = slices.Insert(said, min(1, len(said)), c.baselineSentences()...)
+	sentences = slices.Insert(sentences, min(1, len(sentences)), c.baselineSentences()...)
 	if c.Settle != nil {
-		said = append(said, c.Settle.Text)
+		sentences = append(sentences, c.Settle.Text)
 	}
 	if c.For != "" { // the rest is said once for all parts
-		return said
+		return sentences
 	}
-	if seeds := c.rankedSeeds(); seeds != "" {
-		said = append(said, seeds)
+	if seeds := c.rankedSeedsSentence(); seeds != "" {
+		sentences = append(sentences, seeds)
 	}
-	return append(said, c.general()...)
+	return append(sentences, c.rankingRuleSentences()...)
 }
 
-// general returns the sentences about which values count.
-func (c *Conclusion) general() (said []string) {
-	say := func(format string, args ...any) { said = append(said, fmt.Sprintf(format, args...)) }
-	if c.Goal != "" && (c.peaks || c.Rule != bestValue) {
-		say("%s", c.ruleSentence())
+// rankingRuleSentences returns the sentences about which values count.
+func (c *Conclusion) rankingRuleSentences() (sentences []string) {
+	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
+	if c.Goal != "" && (c.bestDiffersFromLast || c.Rule != bestValue) {
+		add("%s", c.ruleSentence())
 	}
 	if c.ranking.budget > 0 && slices.ContainsFunc(c.rows, func(r results.Row) bool { return c.Unpromoted(&r) }) {
-		say("Only configurations that reached %s are ranked.", sweeps.ParamText(c.namer.called(c.roles.progress[0]), c.ranking.budget))
+		add("Only configurations that reached %s are ranked.", sweeps.ParamText(c.namer.displayName(c.roles.budgetParams[0]), c.ranking.budget))
 	}
 	if c.Short {
-		say("All trials were stopped early, so their values are from shorter training runs.")
+		add("All trials were stopped early, so their values are from shorter training runs.")
 	} else if excluded := c.excludedSentence(); excluded != "" {
-		say("%s", excluded)
+		add("%s", excluded)
 	}
-	if ahead := c.stoppedAhead(); ahead == 1 {
-		say("1 trial counts although it was stopped early, because it had already beaten the complete ones.")
+	if ahead := c.rankedStoppedCount(); ahead == 1 {
+		add("1 trial counts although it was stopped early, because it had already beaten the complete ones.")
 	} else if ahead > 1 {
-		say("%d trials count although they were stopped early, because they had already beaten the complete ones.", ahead)
+		add("%d trials count although they were stopped early, because they had already beaten the complete ones.", ahead)
 	}
-	return append(said, c.savingSentences()...)
+	return append(sentences, c.savingSentences()...)
 }
 
-// stoppedAhead counts the trials that are ranked although they were stopped early.
-func (c *Conclusion) stoppedAhead() (ahead int) {
+// rankedStoppedCount counts the trials that are ranked although they were stopped early.
+func (c *Conclusion) rankedStoppedCount() (ahead int) {
 	for _, part := range c.Each() {
-		ahead += part.ranking.ahead
+		ahead += part.ranking.rankedStoppedCount
 	}
 	return ahead
 }
 
 func (c *Conclusion) excludedSentence() string {
-	switch excluded := c.Stopped - c.stoppedAhead(); {
+	switch excluded := c.Stopped - c.rankedStoppedCount(); {
 	case excluded == 1:
 		return fmt.Sprintf("1 of %d trials was stopped early and is excluded.", c.Trials)
 	case excluded > 1:
@@ -167,35 +167,35 @@ func (c *Conclusion) ruleSentence() string {
 	return "A trial's result is its " + c.Rule + "."
 }
 
-// oneSeed is the sentence about a ranking without repeated seeds.
-const oneSeed = "Only one seed was run, so the ranking may be due to noise."
+// oneSeedSentence is the sentence about a ranking without repeated seeds.
+const oneSeedSentence = "Only one seed was run, so the ranking may be due to noise."
 
-// survived is the sentence about a leader of which some seeds diverged or were stopped.
-const survived = "The leading mean has only the seeds that survived, so it is optimistic and has no interval."
+// survivorBiasSentence is the sentence about a leader of which some seeds diverged or were stopped.
+const survivorBiasSentence = "The leading mean has only the seeds that survived, so it is optimistic and has no interval."
 
-// outscoring returns the first feasible configuration that has a better mean than the winner, or nil.
-func (c *Conclusion) outscoring() *Configuration {
-	if at := slices.IndexFunc(c.compared, func(s *Configuration) bool { return s.Behind < 0 }); at >= 0 {
-		return c.compared[at]
+// firstWithBetterMean returns the first feasible configuration that has a better mean than the winner, or nil.
+func (c *Conclusion) firstWithBetterMean() *Configuration {
+	if at := slices.IndexFunc(c.feasible, func(s *Configuration) bool { return s.Behind < 0 }); at >= 0 {
+		return c.feasible[at]
 	}
 	return nil
 }
 
 // contenderSentences returns the sentences about the configurations that are not significantly worse than the best.
-func (c *Conclusion) contenderSentences() (said []string) {
-	if c.ranking.raced() { // the settlement compares the configurations
+func (c *Conclusion) contenderSentences() (sentences []string) {
+	if c.ranking.isRankedByRace() { // the settlement compares the configurations
 		return nil
 	}
-	best := c.compared[0]
+	best := c.feasible[0]
 	if best.Diverged+best.Failed > 0 {
-		if i := slices.IndexFunc(c.compared, func(s *Configuration) bool { return s.Diverged+s.Failed == 0 }); i > 0 {
-			said = append(said, fmt.Sprintf("The best configuration without a diverged or failed trial is %s.", c.name(c.compared[i])))
+		if i := slices.IndexFunc(c.feasible, func(s *Configuration) bool { return s.Diverged+s.Failed == 0 }); i > 0 {
+			sentences = append(sentences, fmt.Sprintf("The best configuration without a diverged or failed trial is %s.", c.configurationLabel(c.feasible[i])))
 		}
 	}
-	if s := c.outscoring(); s != nil && s.Unchecked {
-		said = append(said, "Better results with fewer seeds rank below the winner, because they may be luck.")
+	if s := c.firstWithBetterMean(); s != nil && s.Unchecked {
+		sentences = append(sentences, "Better results with fewer seeds rank below the winner, because they may be luck.")
 	}
-	others := slices.DeleteFunc(slices.Clone(c.compared[1:]), (*Configuration).leadsBySurvivors) // a note is about those
+	others := slices.DeleteFunc(slices.Clone(c.feasible[1:]), (*Configuration).leadsBySurvivorBias) // a note is about those
 	var contenders []string
 	for _, s := range others {
 		if s.Rival {
@@ -204,29 +204,29 @@ func (c *Conclusion) contenderSentences() (said []string) {
 	}
 	switch {
 	case len(others) == 0 || c.IdenticalSeeds:
-		return said
-	case best.survivors:
-		return append(said, survived)
+		return sentences
+	case best.hasSurvivorBias:
+		return append(sentences, survivorBiasSentence)
 	case !(c.ranking.noise.freedom > 0):
-		return append(said, oneSeed)
+		return append(sentences, oneSeedSentence)
 	case len(contenders) == 1:
-		said = append(said, "1 contender is not significantly worse: see trial "+contenders[0]+".")
+		sentences = append(sentences, "1 contender is not significantly worse: see trial "+contenders[0]+".")
 	case len(contenders) > 1:
-		said = append(said, fmt.Sprintf("%d contenders are not significantly worse: see trials %s.", len(contenders), plural.Few(contenders, mostRows)))
+		sentences = append(sentences, fmt.Sprintf("%d contenders are not significantly worse: see trials %s.", len(contenders), plural.Few(contenders, maxRows)))
 	case len(others) == len(c.Configurations)-1:
-		return append(said, "All other configurations are significantly worse.")
-	case len(others) < len(c.compared)-1:
-		return append(said, "All other complete configurations are significantly worse.")
+		return append(sentences, "All other configurations are significantly worse.")
+	case len(others) < len(c.feasible)-1:
+		return append(sentences, "All other complete configurations are significantly worse.")
 	default:
-		return append(said, "All other configurations with a result are significantly worse.")
+		return append(sentences, "All other configurations with a result are significantly worse.")
 	}
 	if distant := count(others, func(s *Configuration) bool { return s.Undecided }); distant > 0 {
 		if len(contenders) == 1 {
-			return append(said, "It is far behind, but too noisy to rule out.")
+			return append(sentences, "It is far behind, but too noisy to rule out.")
 		}
-		said = append(said, fmt.Sprintf("Far behind, but too noisy to rule out: %d of them.", distant))
+		sentences = append(sentences, fmt.Sprintf("Far behind, but too noisy to rule out: %d of them.", distant))
 	}
-	return said
+	return sentences
 }
 
 // infeasibleSentences names the configurations that have a better mean or a better trial than the winner, and that only some of their
@@ -237,7 +237,7 @@ func (c *Conclusion) infeasibleSentences(winner *Configuration) []string {
 		if s.Over == 0 || s.Over >= s.Count {
 			continue
 		}
-		hasBetterTrial := s.ranked[0].cost < winner.ranked[0].cost
+		hasBetterTrial := s.rankedTrials[0].cost < winner.rankedTrials[0].cost
 		if hasBetterTrial || c.ranking.goal.Better(float64(s.Mean), float64(winner.Mean)) {
 			trials = append(trials, fmt.Sprint("trial ", *s.BestTrial))
 		}
@@ -245,100 +245,100 @@ func (c *Conclusion) infeasibleSentences(winner *Configuration) []string {
 	if trials == nil {
 		return nil
 	}
-	return []string{"Excluded despite a better result, because a seed of the configuration violates the constraint: " + plural.Few(trials, mostRows) + "."}
+	return []string{"Excluded despite a better result, because a seed of the configuration violates the constraint: " + plural.Few(trials, maxRows) + "."}
 }
 
 // Standing compares the configuration of a trial with the best one. It is empty if the configuration has no result.
 func (c *Conclusion) Standing(index int64) string {
 	for _, part := range c.Parts {
-		if said := part.Standing(index); said != "" {
-			return "for " + part.Label + ", " + said
+		if text := part.Standing(index); text != "" {
+			return "for " + part.Label + ", " + text
 		}
 	}
 	at := slices.IndexFunc(c.Configurations, func(s *Configuration) bool {
-		return slices.Contains(s.Trials, index) || (c.ranking.raced() && slices.Contains(s.OtherTrials, index))
+		return slices.Contains(s.Trials, index) || (c.ranking.isRankedByRace() && slices.Contains(s.OtherTrials, index))
 	})
 	if at < 0 || c.Configurations[at].Count == 0 || c.Goal == "" || len(c.Names) == 0 || len(c.Tradeoffs) > 0 || c.Parts != nil {
 		return ""
 	}
 	s, best := c.Configurations[at], c.Configurations[0]
-	result, basis := c.stated(s)
-	said := fmt.Sprintf("%s reaches %s %s (%s)", c.name(s), c.Metric, result, basis)
+	result, basis := c.describeResult(s)
+	text := fmt.Sprintf("%s reaches %s %s (%s)", c.configurationLabel(s), c.Metric, result, basis)
 	switch {
 	case s == best:
-		return said + ", the best of all configurations"
+		return text + ", the best of all configurations"
 	case s.Over > 0:
-		return said + ", and violates a metric constraint"
-	case s.leadsBySurvivors():
-		return said + ", but follows " + best.Label + ", because this mean omits its bad seeds"
+		return text + ", and violates a metric constraint"
+	case s.leadsBySurvivorBias():
+		return text + ", but follows " + best.Label + ", because this mean omits its bad seeds"
 	case s.Behind < 0:
-		return said + ", but follows " + best.Label + ", which was checked with more seeds"
+		return text + ", but follows " + best.Label + ", which was checked with more seeds"
 	case !isFinite(float64(s.BehindCI)) || c.IdenticalSeeds:
-		return said + fmt.Sprintf(", %s behind %s, which may be noise", results.FormatNumber(float64(s.Behind)), best.Label)
+		return text + fmt.Sprintf(", %s behind %s, which may be noise", results.FormatNumber(float64(s.Behind)), best.Label)
 	case s.Undecided:
-		return said + fmt.Sprintf(", %s behind %s, but still a contender because of noise", PlusMinus(float64(s.Behind), float64(s.BehindCI)), best.Label)
+		return text + fmt.Sprintf(", %s behind %s, but still a contender because of noise", PlusMinus(float64(s.Behind), float64(s.BehindCI)), best.Label)
 	case s.Rival:
-		return said + fmt.Sprintf(", not significantly worse than the best configuration, %s", best.Label)
+		return text + fmt.Sprintf(", not significantly worse than the best configuration, %s", best.Label)
 	default:
-		return said + fmt.Sprintf(", %s worse than the best configuration, %s", PlusMinus(float64(s.Behind), float64(s.BehindCI)), best.Label)
+		return text + fmt.Sprintf(", %s worse than the best configuration, %s", PlusMinus(float64(s.Behind), float64(s.BehindCI)), best.Label)
 	}
 }
 
-// reached formats the mean, with its interval if that is known.
-func (s *Configuration) reached() string {
+// formatMean formats the mean, with its interval if that is known.
+func (s *Configuration) formatMean() string {
 	if s.CI > 0 {
 		return Means([]*Configuration{s})[0]
 	}
 	return results.FormatNumber(float64(s.Mean))
 }
 
-// counted describes the trials in the mean.
-func (s *Configuration) counted() string {
-	said := "mean of " + s.Of() + " trials"
-	if s.runs() == 1 {
-		said = "one trial"
+// describeSample describes the trials in the mean.
+func (s *Configuration) describeSample() string {
+	text := "mean of " + s.Of() + " trials"
+	if s.distinctTrialCount() == 1 {
+		text = "one trial"
 	}
 	if s.CI > 0 {
-		said += ", 95% confidence interval"
+		text += ", 95% confidence interval"
 	}
 	if lost := s.Lost(); lost != "" {
-		said += "; " + lost
+		text += "; " + lost
 	}
-	return said
+	return text
 }
 
 // Of returns how many of the configuration's trials are in the mean: "3", or "2 of 4".
 func (s *Configuration) Of() string {
-	if s.Count < s.runs() {
-		return fmt.Sprintf("%d of %d", s.Count, s.runs())
+	if s.Count < s.distinctTrialCount() {
+		return fmt.Sprintf("%d of %d", s.Count, s.distinctTrialCount())
 	}
 	return strconv.Itoa(s.Count)
 }
 
 // Lost returns why trials are missing from the mean: "1 diverged, 1 stopped early". It is empty if none is.
 func (s *Configuration) Lost() string {
-	var said []string
+	var reasons []string
 	for _, c := range []struct {
 		n    int
 		what string
 	}{{s.Diverged, "diverged"}, {s.Failed, "failed"}, {s.Missing, "missing after a transient error"}, {s.Stopped, "stopped early"}} {
 		if c.n > 0 {
-			said = append(said, fmt.Sprintf("%d %s", c.n, c.what))
+			reasons = append(reasons, fmt.Sprintf("%d %s", c.n, c.what))
 		}
 	}
-	return strings.Join(said, ", ")
+	return strings.Join(reasons, ", ")
 }
 
-// mostTraded is how many trade-offs a sentence has.
-const mostTraded = 7
+// maxFrontInSentence is how many trade-offs a sentence has.
+const maxFrontInSentence = 7
 
-// traded lists the Pareto front, or an evenly spaced sample of a large front.
-func (c *Conclusion) traded() string {
+// paretoFrontSentence lists the Pareto front, or an evenly spaced sample of a large front.
+func (c *Conclusion) paretoFrontSentence() string {
 	var goals, each []string
 	for _, goal := range c.Goals {
-		goals = append(goals, c.namer.called(goal.Name))
+		goals = append(goals, c.namer.displayName(goal.Name))
 	}
-	n := min(len(c.Tradeoffs), mostTraded)
+	n := min(len(c.Tradeoffs), maxFrontInSentence)
 	for _, s := range results.EvenlySpaced(c.Tradeoffs, n) {
 		var values []string
 		for j, goal := range c.Goals {
@@ -347,7 +347,7 @@ func (c *Conclusion) traded() string {
 		if lost := s.Lost(); lost != "" {
 			values = append(values, lost)
 		}
-		each = append(each, fmt.Sprintf("%s (%s)", c.name(s), strings.Join(values, ", ")))
+		each = append(each, fmt.Sprintf("%s (%s)", c.configurationLabel(s), strings.Join(values, ", ")))
 	}
 	if len(c.Tradeoffs) == 1 {
 		return fmt.Sprintf("The best configuration in %s is %s.", strings.Join(goals, " and "), each[0])
@@ -383,22 +383,22 @@ func MeanText(v, half float64) string {
 
 // Means formats the means of a column of configurations alike, with their intervals.
 func Means(list []*Configuration) []string {
-	means, around := make([]float64, len(list)), make([]float64, len(list))
+	means, uncertainties := make([]float64, len(list)), make([]float64, len(list))
 	for i, s := range list {
-		means[i], around[i] = float64(s.Mean), float64(s.CI)
+		means[i], uncertainties[i] = float64(s.Mean), float64(s.CI)
 	}
-	return results.FormatMeans(means, around)
+	return results.FormatMeans(means, uncertainties)
 }
 
 // populationSentences names the best member of a population.
 func (c *Conclusion) populationSentences(extreme string) []string {
-	best := c.compared[0]
+	best := c.feasible[0]
 	among := ""
 	if c.constraints != "" {
 		among = " among the trials that meet the constraint " + c.constraints
 	}
 	return []string{
-		fmt.Sprintf("The best member is trial %d, with the %s %s %s%s.", *best.BestTrial, extreme, c.namer.called(c.Metric), best.reached(), among),
+		fmt.Sprintf("The best member is trial %d, with the %s %s %s%s.", *best.BestTrial, extreme, c.namer.displayName(c.Metric), best.formatMean(), among),
 		fmt.Sprintf("Its last round used %s, but population based training changes hyperparameters between rounds, "+
 			"so training with these values alone may give another result.", best.Label),
 	}

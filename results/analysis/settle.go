@@ -19,8 +19,8 @@ import (
 // corrected for the repeated looks: the error rate is measured by a simulation (settle_test.go), not proved.
 
 const (
-	// finalists is how many configurations of a search enter the race. They were selected for lucky results, so only new seeds count.
-	finalists = 8
+	// maxFinalists is how many configurations of a search enter the race. They were selected for lucky results, so only new seeds count.
+	maxFinalists = 8
 	// freshSeeds is how many results measure the winner.
 	freshSeeds = 3
 	// maxLostSeeds is how many added seeds of a configuration may end without a result before it gets no more.
@@ -30,15 +30,15 @@ const (
 // race is the state of settling for one combination of separate parameters.
 type race struct {
 	*seedTable
-	extensions []int64 // the first trial of each configuration that a user added after settling began
-	added      bool    // settling has added a trial
+	extensions     []int64 // the first trial of each configuration that a user added after settling began
+	hasAddedTrials bool    // settling has added a trial
 
-	ranked   []*entrant // those that can win, the leader first
-	diverged int        // configurations that cannot win, because a seed diverged
-	open     []*entrant
-	within   float64
-	stuck    obstacle
-	next     []spec.Repetition
+	standings     []*candidate // those that can win, the leader first
+	divergedCount int          // configurations that cannot win, because a seed diverged
+	contenders    []*candidate
+	tolerance     float64
+	obstacle      obstacle
+	nextRound     []spec.Repetition
 }
 
 // obstacle is a reason why more seeds cannot help.
@@ -57,8 +57,8 @@ func NextRound(file *spec.Spec, rows []results.Row) (next []spec.Repetition) {
 		return nil
 	}
 	roles := rolesOf(file, rows)
-	for _, part := range roles.each(rows) {
-		next = append(next, newRace(file, part, roles).next...)
+	for _, part := range roles.partsOrAll(rows) {
+		next = append(next, newRace(file, part, roles).nextRound...)
 	}
 	return next
 }
@@ -67,26 +67,28 @@ func NextRound(file *spec.Spec, rows []results.Row) (next []spec.Repetition) {
 func newRace(file *spec.Spec, rows []results.Row, roles roles) *race {
 	r := &race{seedTable: newSeedTable(file, rows, roles, nil)}
 	began := int64(math.MaxInt64) // the index of the first trial that settling added
-	for _, e := range r.all {
-		for _, run := range e.in(spec.Race, spec.Fresh) {
+	for _, e := range r.candidates {
+		for _, run := range e.seedsIn(spec.Race, spec.Fresh) {
 			began = min(began, run.rows[0].Index)
 		}
 	}
-	r.added = began != math.MaxInt64
+	r.hasAddedTrials = began != math.MaxInt64
 	// A user who trains the settled winner longer asks for one trial, and not for another race at that length.
-	r.all = slices.DeleteFunc(r.all, func(e *entrant) bool {
-		isLateExtension := e.first.Origin.Extends() && e.first.Index > began && len(e.in(spec.Race, spec.Fresh)) == 0
+	r.candidates = slices.DeleteFunc(r.candidates, func(e *candidate) bool {
+		isLateExtension := e.firstTrial.Origin.Extends() && e.firstTrial.Index > began && len(e.seedsIn(spec.Race, spec.Fresh)) == 0
 		if isLateExtension {
-			r.extensions = append(r.extensions, e.first.Index)
+			r.extensions = append(r.extensions, e.firstTrial.Index)
 		}
 		return isLateExtension
 	})
-	r.decide()
+	r.rankAndPlanRound()
 	return r
 }
 
-// failing reports whether so many added seeds ended without a result that the configuration gets no more.
-func (e *entrant) failing() bool { return count(e.in(spec.Race), (*seedRun).lost) >= maxLostSeeds }
+// hasTooManyLostSeeds reports whether so many added seeds ended without a result that the configuration gets no more.
+func (e *candidate) hasTooManyLostSeeds() bool {
+	return count(e.seedsIn(spec.Race), (*seedRun).endedWithoutResult) >= maxLostSeeds
+}
 
 // seedMeans returns the results of the seeds that have one.
 func seedMeans(seeds []*seedRun) (means []float64) {
@@ -98,70 +100,70 @@ func seedMeans(seeds []*seedRun) (means []float64) {
 	return means
 }
 
-// evidence returns the phases whose results decide the race.
-func (r *race) evidence() []spec.Phase {
+// decidingPhases returns the phases whose results decide the race.
+func (r *race) decidingPhases() []spec.Phase {
 	if !r.file.SettlesFinalists() {
 		return []spec.Phase{spec.Planned, spec.Race}
 	}
 	return []spec.Phase{spec.Race}
 }
 
-// decide ranks the configurations, and plans the next round.
-func (r *race) decide() {
-	field := r.all
+// rankAndPlanRound ranks the configurations, and plans the next round.
+func (r *race) rankAndPlanRound() {
+	candidates := r.candidates
 	if r.file.SettlesFinalists() {
-		field = r.finalists()
+		candidates = r.finalists()
 	}
-	field = r.eligible(field, spec.Planned, spec.Race)
-	r.ranked = r.rank(field, r.evidence()...)
-	r.stuck = r.obstacle()
-	if r.stuck != noObstacle {
+	candidates = r.eligibleCandidates(candidates, spec.Planned, spec.Race)
+	r.standings = r.rank(candidates, r.decidingPhases()...)
+	r.obstacle = r.findObstacle()
+	if r.obstacle != noObstacle {
 		return
 	}
 	if r.file.SettlesFinalists() {
-		for _, e := range field {
-			r.repeat(e, spec.Race, min(2-len(seedMeans(e.in(spec.Race))), r.room(e)))
+		for _, e := range candidates {
+			r.addSeeds(e, spec.Race, min(2-len(seedMeans(e.seedsIn(spec.Race))), r.remainingSeeds(e)))
 		}
 	}
-	if len(r.next) > 0 || len(r.ranked) == 0 {
-		r.open = r.ranked[min(1, len(r.ranked)):]
+	if len(r.nextRound) > 0 || len(r.standings) == 0 {
+		r.contenders = r.standings[min(1, len(r.standings)):]
 		return
 	}
-	leader := r.ranked[0]
-	r.within = r.tolerance()
-	var racing []*entrant
-	for i, e := range r.ranked[1:] {
+	leader := r.standings[0]
+	r.tolerance = r.computeTolerance()
+	var racing []*candidate
+	for i, e := range r.standings[1:] {
 		mayLead := float64(e.configuration.BehindCI - e.configuration.Behind)
-		if mayLead <= r.within {
+		if mayLead <= r.tolerance {
 			continue
 		}
-		r.open = append(r.open, e)
-		if !math.IsNaN(mayLead+r.within) || i+1 < finalists { // while the noise is unknown, the best few measure it for all
+		r.contenders = append(r.contenders, e)
+		if !math.IsNaN(mayLead+r.tolerance) || i+1 < maxFinalists { // while the noise is unknown, the best few measure it for all
 			racing = append(racing, e)
 		}
 	}
-	if len(r.open) > 0 || r.seedsOf(leader) < spec.MinSeeds {
+	if len(r.contenders) > 0 || r.seedCount(leader) < spec.MinSeeds {
 		for _, e := range append(racing, leader) {
 			// Larger steps for long races keep more workers busy.
-			r.repeat(e, spec.Race, min(max(1, r.seedsOf(e)/5), r.room(e)))
+			r.addSeeds(e, spec.Race, min(max(1, r.seedCount(e)/5), r.remainingSeeds(e)))
 		}
 	}
-	if len(r.next) == 0 {
-		fresh := leader.in(spec.Fresh)
+	if len(r.nextRound) == 0 {
+		fresh := leader.seedsIn(spec.Fresh)
 		done := count(fresh, func(s *seedRun) bool { return !math.IsNaN(s.mean) || s.diverged })
-		if count(fresh, (*seedRun).lost) < maxLostSeeds {
-			r.repeat(leader, spec.Fresh, freshSeeds-done)
+		if count(fresh, (*seedRun).endedWithoutResult) < maxLostSeeds {
+			r.addSeeds(leader, spec.Fresh, freshSeeds-done)
 		}
 	}
 }
 
 // finalists returns the configurations that lead the ranking without settling's seeds. One that has entered the race stays in it. The
 // baseline enters too, because the summary compares the winner with it.
-func (r *race) finalists() (field []*entrant) {
+func (r *race) finalists() (finalists []*candidate) {
 	var planned []results.Row
-	owners := map[int64]*entrant{}
-	for _, e := range r.eligible(r.all, spec.Planned) {
-		for _, run := range e.in(spec.Planned) {
+	owners := map[int64]*candidate{}
+	for _, e := range r.eligibleCandidates(r.candidates, spec.Planned) {
+		for _, run := range e.seedsIn(spec.Planned) {
 			for _, row := range run.rows {
 				planned = append(planned, *row)
 				owners[row.Index] = e
@@ -171,52 +173,52 @@ func (r *race) finalists() (field []*entrant) {
 	search := newPartRanking(r.file.Objective.Name, r.file, planned, r.roles)
 	for _, s := range search.rankConfigurations(planned) {
 		e := owners[s.Trials[0]]
-		qualifies := s.Count > 0 && (len(field) < finalists || r.file.IsBaseline(e.first.Params))
-		if qualifies || len(seedMeans(e.in(spec.Race))) > 0 {
-			field = append(field, e)
+		qualifies := s.Count > 0 && (len(finalists) < maxFinalists || r.file.IsBaseline(e.firstTrial.Params))
+		if qualifies || len(seedMeans(e.seedsIn(spec.Race))) > 0 {
+			finalists = append(finalists, e)
 		}
 	}
-	return field
+	return finalists
 }
 
-// seedsOf returns how many results of a configuration decide the race.
-func (r *race) seedsOf(e *entrant) int { return len(seedMeans(e.in(r.evidence()...))) }
+// seedCount returns how many results of a configuration decide the race.
+func (r *race) seedCount(e *candidate) int { return len(seedMeans(e.seedsIn(r.decidingPhases()...))) }
 
-// room returns how many more seeds a configuration may have.
-func (r *race) room(e *entrant) int {
-	if e.failing() {
+// remainingSeeds returns how many more seeds a configuration may have.
+func (r *race) remainingSeeds(e *candidate) int {
+	if e.hasTooManyLostSeeds() {
 		return 0
 	}
-	return r.file.Settle.MaxSeeds - count(e.in(r.evidence()...), func(s *seedRun) bool { return !s.interrupted })
+	return r.file.Settle.MaxSeeds - count(e.seedsIn(r.decidingPhases()...), func(s *seedRun) bool { return !s.interrupted })
 }
 
-// eligible returns the configurations that can win, according to the seeds of some phases. They keep the metric constraints, and none of
+// eligibleCandidates returns the configurations that can win, according to the seeds of some phases. They keep the metric constraints, and none of
 // their seeds diverged, unless that is so for all.
-func (r *race) eligible(field []*entrant, phases ...spec.Phase) []*entrant {
-	field = slices.DeleteFunc(slices.Clone(field), func(e *entrant) bool {
+func (r *race) eligibleCandidates(candidates []*candidate, phases ...spec.Phase) []*candidate {
+	candidates = slices.DeleteFunc(slices.Clone(candidates), func(e *candidate) bool {
 		var trials []*results.Row
-		for _, s := range e.in(phases...) {
+		for _, s := range e.seedsIn(phases...) {
 			trials = append(trials, s.rows...)
 		}
 		return anyViolates(feasibilityOf(trials, r.file.Objective.Name), trials, r.file.Objective.Name)
 	})
-	stable := slices.DeleteFunc(slices.Clone(field), func(e *entrant) bool {
-		return slices.ContainsFunc(e.in(phases...), func(s *seedRun) bool { return s.diverged })
+	stable := slices.DeleteFunc(slices.Clone(candidates), func(e *candidate) bool {
+		return slices.ContainsFunc(e.seedsIn(phases...), func(s *seedRun) bool { return s.diverged })
 	})
-	if !slices.ContainsFunc(stable, func(e *entrant) bool { return len(seedMeans(e.seeds)) > 0 }) {
-		return field
+	if !slices.ContainsFunc(stable, func(e *candidate) bool { return len(seedMeans(e.seeds)) > 0 }) {
+		return candidates
 	}
-	r.diverged += len(field) - len(stable)
+	r.divergedCount += len(candidates) - len(stable)
 	return stable
 }
 
 // rank orders configurations by their complete seeds of some phases, the best first, and sets their standing. It leaves out those without
 // such a seed. The folds are the same for all, so they are no noise: a seed counts once, with its mean over the folds.
-func (r *race) rank(field []*entrant, phases ...spec.Phase) (ranked []*entrant) {
+func (r *race) rank(candidates []*candidate, phases ...spec.Phase) (ranked []*candidate) {
 	seeds, objective := map[string]int{}, r.file.Objective
-	for _, e := range field {
-		s := &Configuration{Params: e.first.Params.Without(r.roles.average...)}
-		for _, run := range e.in(phases...) {
+	for _, e := range candidates {
+		s := &Configuration{Params: e.firstTrial.Params.Without(r.roles.average...)}
+		for _, run := range e.seedsIn(phases...) {
 			complete := !math.IsNaN(run.mean)
 			for _, row := range run.rows {
 				s.Trials = append(s.Trials, row.Index)
@@ -224,7 +226,7 @@ func (r *race) rank(field []*entrant, phases ...spec.Phase) (ranked []*entrant) 
 				case complete:
 					s.Count++
 					s.Time += row.Duration
-					s.last += row.Metrics[objective.Name] / float64(len(run.rows))
+					s.lastMean += row.Metrics[objective.Name] / float64(len(run.rows))
 				case row.Completion(objective.Name) == sweeps.CompletionDiverged:
 					s.Diverged++
 				case row.State == sweeps.TrialFailed:
@@ -239,26 +241,26 @@ func (r *race) rank(field []*entrant, phases ...spec.Phase) (ranked []*entrant) 
 			}
 		}
 		if s.Count > 0 {
-			s.ranked = e.results(objective)
-			s.finish()
+			s.rankedTrials = e.trialsWithResult(objective)
+			s.computeMeans()
 			e.configuration, ranked = s, append(ranked, e)
 		}
 	}
 	if len(ranked) == 0 {
 		return nil
 	}
-	byMean := func(a, b *entrant) int {
+	byMean := func(a, b *candidate) int {
 		return cmp.Compare(objective.Goal.Cost(float64(a.configuration.Mean)), objective.Goal.Cost(float64(b.configuration.Mean)))
 	}
 	slices.SortStableFunc(ranked, byMean)
-	fitNoise(standings(ranked), len(seeds)) // may adjust the means
+	fitNoise(configurationsOf(ranked), len(seeds)) // may adjust the means
 	slices.SortStableFunc(ranked, byMean)
-	compare(standings(ranked), objective.Goal, len(ranked)-1, 0)
+	compareWithLeader(configurationsOf(ranked), objective.Goal, len(ranked)-1, 0)
 	return ranked
 }
 
-// results returns the entrant's trials that have a result, of all phases: any of them may have the best model.
-func (e *entrant) results(o sweeps.Objective) (list []rankedTrial) {
+// trialsWithResult returns the entrant's trials that have a result, of all phases: any of them may have the best model.
+func (e *candidate) trialsWithResult(o sweeps.Objective) (list []rankedTrial) {
 	for _, run := range e.seeds {
 		for _, row := range run.rows {
 			if v, ok := row.Contends(o.Name); ok && !row.Stopped() {
@@ -269,7 +271,7 @@ func (e *entrant) results(o sweeps.Objective) (list []rankedTrial) {
 	return list
 }
 
-func standings(ranked []*entrant) []*Configuration {
+func configurationsOf(ranked []*candidate) []*Configuration {
 	list := make([]*Configuration, len(ranked))
 	for i, e := range ranked {
 		list[i] = e.configuration
@@ -277,36 +279,36 @@ func standings(ranked []*entrant) []*Configuration {
 	return list
 }
 
-// obstacle returns why more seeds cannot help.
-func (r *race) obstacle() obstacle {
+// findObstacle returns why more seeds cannot help.
+func (r *race) findObstacle() obstacle {
 	failed, worked := 0, 0
-	for _, e := range r.all {
-		added := e.in(spec.Race, spec.Fresh)
-		failed += count(added, func(s *seedRun) bool { return s.lost() && !s.diverged })
-		worked += count(added, func(s *seedRun) bool { return (!s.lost() && !s.interrupted) || s.diverged })
+	for _, e := range r.candidates {
+		added := e.seedsIn(spec.Race, spec.Fresh)
+		failed += count(added, func(s *seedRun) bool { return s.endedWithoutResult() && !s.diverged })
+		worked += count(added, func(s *seedRun) bool { return (!s.endedWithoutResult() && !s.interrupted) || s.diverged })
 	}
 	if failed >= 2 && worked == 0 {
 		return addedSeedsFail
 	}
-	varies := func(e *entrant) bool {
-		means := seedMeans(e.in(r.evidence()...))
+	varies := func(e *candidate) bool {
+		means := seedMeans(e.seedsIn(r.decidingPhases()...))
 		return slices.Max(means)-slices.Min(means) > 1e-12*math.Abs(means[0])
 	}
-	if len(r.ranked) > 0 && r.seedsOf(r.ranked[0]) >= spec.MinSeeds && !slices.ContainsFunc(r.ranked, varies) {
+	if len(r.standings) > 0 && r.seedCount(r.standings[0]) >= spec.MinSeeds && !slices.ContainsFunc(r.standings, varies) {
 		return seedsHaveNoEffect
 	}
 	return noObstacle
 }
 
-// tolerance returns the difference that does not matter. By default it is the standard deviation between the seeds of the best
+// computeTolerance returns the difference that does not matter. By default it is the standard deviation between the seeds of the best
 // configurations, rounded to two digits; NaN while that is unknown.
-func (r *race) tolerance() float64 {
+func (r *race) computeTolerance() float64 {
 	if within := r.file.Settle.Within; within > 0 {
 		return within
 	}
 	var deviations []float64
-	for _, e := range r.ranked {
-		if _, sd, _ := results.Interval(seedMeans(e.in(r.evidence()...))); sd > 0 && len(deviations) < finalists {
+	for _, e := range r.standings {
+		if _, sd, _ := results.Interval(seedMeans(e.seedsIn(r.decidingPhases()...))); sd > 0 && len(deviations) < maxFinalists {
 			deviations = append(deviations, sd)
 		}
 	}
@@ -318,7 +320,7 @@ func (r *race) tolerance() float64 {
 	return rounded
 }
 
-// repeat plans n more seeds of a configuration.
-func (r *race) repeat(e *entrant, phase spec.Phase, n int) {
-	r.next = append(r.next, r.moreSeeds(e, phase, n)...)
+// addSeeds plans n more seeds of a configuration.
+func (r *race) addSeeds(e *candidate, phase spec.Phase, n int) {
+	r.nextRound = append(r.nextRound, r.planSeeds(e, phase, n)...)
 }

@@ -143,7 +143,7 @@ func TestSettle(t *testing.T) {
 			raced[x(r.Params)] = true
 		}
 		winner := s.rows[len(s.rows)-1]
-		if best := Conclude(s.file, s.rows).Configurations[0]; len(raced) != finalists || x(best.Params) != x(winner.Params) {
+		if best := Conclude(s.file, s.rows).Configurations[0]; len(raced) != maxFinalists || x(best.Params) != x(winner.Params) {
 			t.Errorf("%d configurations raced, %v won, and the summary has %v first", len(raced), winner.Params, best.Params)
 		}
 		s.wantSummary("Settled after", "7 other finalists")
@@ -233,11 +233,11 @@ func TestSettleErrorRate(t *testing.T) {
 			for range n {
 				s := sweep.run(result)
 				r := newRace(s.file, s.rows, rolesOf(s.file, s.rows))
-				truth := sc.truth[r.ranked[0].first.Params["x"].(int64)]
+				truth := sc.truth[r.standings[0].firstTrial.Params["x"].(int64)]
 				fresh := (&partRanking{race: r}).freshResult()
 				trials += float64(len(s.rows))
-				settled += oneIf(len(r.open) == 0)
-				wrong += oneIf(len(r.open) == 0 && truth > 1)
+				settled += oneIf(len(r.contenders) == 0)
+				wrong += oneIf(len(r.contenders) == 0 && truth > 1)
 				covered += oneIf(math.Abs(float64(fresh.Mean)-truth) <= float64(fresh.CI))
 				wrongWithout += oneIf(sc.truth[Conclude(s.file, s.rows[:3*len(sc.truth)]).Configurations[0].Params["x"].(int64)] > 1)
 			}

@@ -16,7 +16,7 @@ func MaxSettleTrials(file *spec.Spec, trials int64) int64 {
 			folds *= max(p.Size, 1)
 		}
 	}
-	configurations := int64(finalists + 1)
+	configurations := int64(maxFinalists + 1)
 	if trials >= 0 {
 		each := parts * file.PlannedTrials()
 		configurations = (trials + each - 1) / each
@@ -26,7 +26,7 @@ func MaxSettleTrials(file *spec.Spec, trials int64) int64 {
 
 // MaxSettleTrials bounds the trials that settling adds to the ranked ones. It is 0 if the sweep cannot be settled.
 func (r Ranking) MaxSettleTrials() (trials int64) {
-	if r.whole.file.CannotSettle() != "" {
+	if r.root.file.CannotSettle() != "" {
 		return 0
 	}
 	for _, part := range r.parts() {
@@ -46,9 +46,9 @@ func maxSettleSeeds(file *spec.Spec, configurations int64) int64 {
 	case !file.SettlesFinalists():
 		each-- // the configuration's own seed counts
 	case file.Baseline != nil:
-		configurations = min(configurations, finalists+1)
+		configurations = min(configurations, maxFinalists+1)
 	default:
-		configurations = min(configurations, finalists)
+		configurations = min(configurations, maxFinalists)
 	}
 	const replacedFreshSeeds = maxLostSeeds - 1
 	return configurations*each + freshSeeds + replacedFreshSeeds

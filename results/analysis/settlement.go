@@ -30,74 +30,74 @@ func (c *Conclusion) settlement() *Settlement {
 	if r == nil {
 		return nil
 	}
-	out := &Settlement{Unfinished: len(r.next) > 0, Within: unknown, Value: unknown, CI: unknown}
+	out := &Settlement{Unfinished: len(r.nextRound) > 0, Within: unknown, Value: unknown, CI: unknown}
 	switch {
-	case r.stuck == addedSeedsFail:
+	case r.obstacle == addedSeedsFail:
 		out.Text = "Not settled: the trials with added seeds ended without a result."
 		return out
-	case r.stuck == seedsHaveNoEffect:
+	case r.obstacle == seedsHaveNoEffect:
 		out.Text = "Not settled: the added seeds do not change the results."
 		return out
-	case len(r.ranked) == 0:
+	case len(r.standings) == 0:
 		out.Text = "Not settled yet: no configuration has a result with an added seed."
 		return out
 	case c.ranking.overtaken:
-		out.Text = fmt.Sprintf("The winner was added after settling, which chose %s.", c.name(r.ranked[0].configuration))
+		out.Text = fmt.Sprintf("The winner was added after settling, which chose %s.", c.configurationLabel(r.standings[0].configuration))
 		return out
 	}
-	leader, kind := r.ranked[0], "configuration"
+	leader, kind := r.standings[0], "configuration"
 	if c.file.SettlesFinalists() {
 		kind = "finalist"
 	}
-	out.Seeds = r.seedsOf(leader)
+	out.Seeds = r.seedCount(leader)
 	seeds := plural.Count(out.Seeds, "seed")
-	needsAnotherRound := len(r.next) > 0 && r.next[0].Phase == spec.Race
-	if needsAnotherRound || r.racing() {
+	needsAnotherRound := len(r.nextRound) > 0 && r.nextRound[0].Phase == spec.Race
+	if needsAnotherRound || r.hasPendingTrials() {
 		out.Text = fmt.Sprintf("Not settled yet: it leads after %s.", seeds)
 		return out
 	}
 	_, factor := c.namer.labels.Of(c.Metric)
-	within := results.FormatNumber(factor * r.within)
+	within := results.FormatNumber(factor * r.tolerance)
 	if r.file.Settle.Within == 0 {
 		within += ", the standard deviation between seeds"
 	}
-	out.Within, out.Settled = NullFloat(r.within), len(r.open) == 0 && out.Seeds >= spec.MinSeeds
+	out.Within, out.Settled = NullFloat(r.tolerance), len(r.contenders) == 0 && out.Seeds >= spec.MinSeeds
 	switch {
 	case !out.Settled:
 		why := fmt.Sprintf("max_seeds is %d", r.file.Settle.MaxSeeds)
-		if slices.ContainsFunc(append([]*entrant{leader}, r.open...), (*entrant).failing) {
+		if slices.ContainsFunc(append([]*candidate{leader}, r.contenders...), (*candidate).hasTooManyLostSeeds) {
 			why = "added trials ended without a result"
 		}
 		out.Text = fmt.Sprintf("Not settled after %s, because %s", seeds, why)
-		if len(r.open) > 0 && isFinite(r.within) {
-			rivals := c.name(r.open[0].configuration)
-			if len(r.open) > 1 {
-				rivals += " and " + plural.Count(len(r.open)-1, "other "+kind)
+		if len(r.contenders) > 0 && isFinite(r.tolerance) {
+			contenders := c.configurationLabel(r.contenders[0].configuration)
+			if len(r.contenders) > 1 {
+				contenders += " and " + plural.Count(len(r.contenders)-1, "other "+kind)
 			}
-			out.Text += fmt.Sprintf(": %s may be better by more than %s", rivals, within)
+			out.Text += fmt.Sprintf(": %s may be better by more than %s", contenders, within)
 		}
 		out.Text += "."
-	case len(r.ranked) == 1:
+	case len(r.standings) == 1:
 		out.Text = fmt.Sprintf("Settled after %s: no other %s can win.", seeds, kind)
 	default:
-		others := fmt.Sprintf("none of the %d other %ss is", len(r.ranked)-1, kind)
-		if len(r.ranked) == 2 {
+		others := fmt.Sprintf("none of the %d other %ss is", len(r.standings)-1, kind)
+		if len(r.standings) == 2 {
 			others = "the other " + kind + " is not"
 		}
 		out.Text = fmt.Sprintf("Settled after %s: with 95%% confidence, %s better by more than %s. "+
 			"This assumes similar noise in all configurations, and no rare bad runs that the seeds missed.", seeds, others, within)
 	}
-	if r.diverged > 0 {
-		out.Text += fmt.Sprintf(" %s cannot win, because a seed diverged.", plural.Count(r.diverged, "configuration"))
+	if r.divergedCount > 0 {
+		out.Text += fmt.Sprintf(" %s cannot win, because a seed diverged.", plural.Count(r.divergedCount, "configuration"))
 	}
-	c.measureWinner(out)
+	c.addFreshResult(out)
 	return out
 }
 
-// measureWinner adds the results of the leader's fresh seeds, once all have ended.
-func (c *Conclusion) measureWinner(out *Settlement) {
-	fresh := c.ranking.race.ranked[0].in(spec.Fresh)
-	if len(c.ranking.race.next) > 0 || count(fresh, func(s *seedRun) bool { return s.pending }) > 0 {
+// addFreshResult adds the results of the leader's fresh seeds, once all have ended.
+func (c *Conclusion) addFreshResult(out *Settlement) {
+	fresh := c.ranking.race.standings[0].seedsIn(spec.Fresh)
+	if len(c.ranking.race.nextRound) > 0 || count(fresh, func(s *seedRun) bool { return s.pending }) > 0 {
 		return
 	}
 	found := c.ranking.freshResult()
@@ -107,7 +107,7 @@ func (c *Conclusion) measureWinner(out *Settlement) {
 	}
 	_, factor := c.namer.labels.Of(c.Metric)
 	out.Value, out.CI = found.Mean, found.CI
-	out.Text += fmt.Sprintf(" The unbiased %s, from %s, is %s", c.namer.called(c.Metric), plural.Count(found.Seeds, "fresh seed"),
+	out.Text += fmt.Sprintf(" The unbiased %s, from %s, is %s", c.namer.displayName(c.Metric), plural.Count(found.Seeds, "fresh seed"),
 		MeanText(factor*float64(found.Mean), factor*float64(found.CI)))
 	if found.Lost > 0 {
 		out.Text += fmt.Sprintf("; it may be too good, because %d more diverged or failed", found.Lost)
@@ -115,11 +115,11 @@ func (c *Conclusion) measureWinner(out *Settlement) {
 	out.Text += "."
 }
 
-// stated returns the result of a configuration as all text states it, and the trials behind it. A settled winner has that of its fresh seeds.
-func (c *Conclusion) stated(s *Configuration) (result, basis string) {
+// describeResult returns the result of a configuration as all text states it, and the trials behind it. A settled winner has that of its fresh seeds.
+func (c *Conclusion) describeResult(s *Configuration) (result, basis string) {
 	fresh := c.ranking.freshResult()
 	if fresh == nil || s != c.Configurations[0] {
-		return s.reached(), s.counted()
+		return s.formatMean(), s.describeSample()
 	}
 	_, factor := c.namer.labels.Of(c.Metric)
 	return MeanText(factor*float64(fresh.Mean), factor*float64(fresh.CI)), fresh.Basis()
@@ -134,12 +134,12 @@ func (f *FreshResult) Basis() string {
 	return basis
 }
 
-// rankedSeeds says which seeds are in the means of a settled ranking. It is empty if all are.
-func (c *Conclusion) rankedSeeds() string {
+// rankedSeedsSentence says which seeds are in the means of a settled ranking. It is empty if all are.
+func (c *Conclusion) rankedSeedsSentence() string {
 	switch {
-	case c.ranking.raced() && c.file.SettlesFinalists():
+	case c.ranking.isRankedByRace() && c.file.SettlesFinalists():
 		return "Finalists are ranked by settling's seeds only; the best trial may have any seed."
-	case c.ranking.freshRuns() != nil:
+	case c.ranking.freshSeedRuns() != nil:
 		return "The ranking omits the winner's fresh seeds; the best trial may have any seed."
 	}
 	return ""

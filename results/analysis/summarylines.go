@@ -35,10 +35,10 @@ func FormatLines(lines []Line) string {
 }
 
 const (
-	// mostBestTrials limits the best trials that are printed below a table of parts, which has them anyway.
-	mostBestTrials = 4
-	// mostScores limits the metrics in a line.
-	mostScores = 3
+	// maxBestTrials limits the best trials that are printed below a table of parts, which has them anyway.
+	maxBestTrials = 4
+	// maxScores limits the metrics in a line.
+	maxScores = 3
 )
 
 // reportResult returns the lines of the best trial, for each value of the separate parameters, and the notes that qualify it. If there is
@@ -48,7 +48,7 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []re
 		return nil, nil
 	}
 	b.WriteString("\n")
-	separate := c.roles.ofRole(spec.Separate)
+	separate := c.roles.namesWithRole(spec.Separate)
 	names := slices.DeleteFunc(slices.Clone(d.VaryingParams()), func(name string) bool { return slices.Contains(separate, name) })
 	add := func(part *Conclusion, summary results.Summary, problem string) bool {
 		if why := part.whyNoWinner(d.Objective.Name, summary); why != "" {
@@ -66,13 +66,13 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []re
 		if !add(c, summary, "") {
 			return nil, nil
 		}
-	} else if problems := c.problems(); len(problems) <= mostBestTrials {
+	} else if problems := c.partsByProblem(); len(problems) <= maxBestTrials {
 		for _, parts := range problems {
 			// The part's own rows may come from a query that omits the steps of the best values.
 			part := parts[0]
 			key := pointKey(part.rows[0].Params, c.roles.separate...)
 			own := slices.DeleteFunc(slices.Clone(rows), func(r results.Row) bool { return pointKey(r.Params, c.roles.separate...) != key })
-			add(part, part.ranking.winner().summary(own, c.file), c.namer.describe(part.rows[0].Params, separate, c.Configurations))
+			add(part, part.ranking.winner().summary(own, c.file), c.namer.formatParams(part.rows[0].Params, separate, c.Configurations))
 		}
 	}
 	return slices.Concat(lines, c.ScoreLines(FormatLines(lines))), append(notes, c.noteLines(c.remarks)...)
@@ -104,7 +104,7 @@ func (c *Conclusion) bestLabel(summary results.Summary) string {
 		return "no trial has finished. The best so far"
 	case summary.Best != nil:
 		return "best trial"
-	case summary.Over+summary.Unchecked < summary.Counts.Finished && c.repeated():
+	case summary.Over+summary.Unchecked < summary.Counts.Finished && c.hasRepeatedTrials():
 		return "no configuration meets the metric constraints in all of its trials. The closest"
 	}
 	return "no trial meets the metric constraints. The closest"
@@ -121,8 +121,8 @@ func (c *Conclusion) bestLines(objective string, summary results.Summary, names 
 	parameters, isPart := r.Params.Text(names), c.For != ""
 	if isPart && parameters != "" { // each part gets one line
 		facts = append(facts, parameters)
-	} else if trials, _ := c.resultTrials(); slices.Equal(trials, []int64{r.Index}) {
-		scores := c.othersWhere(OtherMetric.isOtherScore)
+	} else if trials, _ := c.winnerTrials(); slices.Equal(trials, []int64{r.Index}) {
+		scores := c.formatOtherMetrics(OtherMetric.isOtherScore)
 		facts = append(facts, scores[:min(len(scores), 1)]...)
 	}
 	switch {
@@ -134,16 +134,16 @@ func (c *Conclusion) bestLines(objective string, summary results.Summary, names 
 	if len(r.Breaks) > 0 {
 		facts = append(facts, r.Broken())
 	}
-	if slices.Contains(c.remarks, oneSeed) && !isPart {
+	if slices.Contains(c.remarks, oneSeedSentence) && !isPart {
 		facts = append(facts, "one seed")
 	}
 	lines := []Line{{label, fmt.Sprintf("%d (%s)", r.Index, strings.Join(facts, ", "))}}
 	if parameters != "" && !isPart {
 		lines = append(lines, Line{"parameters", parameters})
 	}
-	if summary.Best != nil && len(c.compared) > 0 && c.compared[0].Count > 1 && !isPart { // the table has the mean of a part
-		result, basis := c.stated(c.compared[0])
-		lines = append(lines, Line{"over " + c.over(), fmt.Sprintf("%s %s, %s", objective, result, basis)})
+	if summary.Best != nil && len(c.feasible) > 0 && c.feasible[0].Count > 1 && !isPart { // the table has the mean of a part
+		result, basis := c.describeResult(c.feasible[0])
+		lines = append(lines, Line{"over " + c.averagedOverLabel(), fmt.Sprintf("%s %s, %s", objective, result, basis)})
 	}
 	return lines
 }
@@ -157,19 +157,19 @@ func (c *Conclusion) ScoreLines(above string) []Line {
 // metricLines returns a line with some metrics for each winner. Of many winners, only the first gets one.
 func (c *Conclusion) metricLines(label string, wanted func(OtherMetric) bool) (lines []Line) {
 	winners := c.Each()
-	if len(winners) > mostBestTrials {
+	if len(winners) > maxBestTrials {
 		winners = winners[:1]
 	}
 	for _, part := range winners {
-		text := plural.Few(part.othersWhere(wanted), mostScores+1)
+		text := plural.Few(part.formatOtherMetrics(wanted), maxScores+1)
 		if text == "" {
 			continue
 		}
 		if part.Label != "" {
 			text = part.Label + ": " + text
 		}
-		if len(part.reported.trials) > 1 {
-			text += " (mean over " + part.over() + ")"
+		if len(part.winnerMetrics.trials) > 1 {
+			text += " (mean over " + part.averagedOverLabel() + ")"
 		}
 		lines = append(lines, Line{label, text})
 	}
@@ -195,12 +195,12 @@ func trialNotes(objective string, summary results.Summary) (notes []Line) {
 
 // noteLines returns the main notes, after those of some remarks that the rest of the summary does not already show.
 func (c *Conclusion) noteLines(remarks []string) (lines []Line) {
-	omitted := append(c.savingSentences(), c.rankedSeeds(), c.excludedSentence())
+	omitted := append(c.savingSentences(), c.rankedSeedsSentence(), c.excludedSentence())
 	if c.Rule == bestValue {
 		omitted = append(omitted, c.ruleSentence())
 	}
 	if c.Table == nil {
-		omitted = append(omitted, oneSeed)
+		omitted = append(omitted, oneSeedSentence)
 	}
 	for _, text := range slices.Concat(remarks, c.MainNotes()) {
 		if !slices.Contains(omitted, text) {
@@ -212,7 +212,7 @@ func (c *Conclusion) noteLines(remarks []string) (lines []Line) {
 
 // Lines returns the labeled lines that follow the [Conclusion.Lead] in status, the report and the dashboard.
 func (c *Conclusion) Lines() (lines []Line) {
-	general := c.general()
+	general := c.rankingRuleSentences()
 	for _, text := range c.remarks {
 		if slices.Contains(c.baselineSentences(), text) {
 			lines = append(lines, Line{"baseline", text})
@@ -228,9 +228,9 @@ func (c *Conclusion) Lines() (lines []Line) {
 
 // MainNotes returns the notes that belong beside the winner.
 func (c *Conclusion) MainNotes() []string {
-	omitted := append(c.MinorNotes(), c.edges())
+	omitted := append(c.MinorNotes(), c.rangeEdgesNote())
 	notes := slices.DeleteFunc(slices.Clone(c.Notes), func(note string) bool { return slices.Contains(omitted, note) })
-	if edges := c.edgeList(); edges != "" {
+	if edges := c.formatRangeEdges(); edges != "" {
 		notes = append(notes, "Consider a wider range: "+edges+".")
 	}
 	return notes

@@ -20,15 +20,15 @@ func (c *Conclusion) TunedFactor(name string, feasible bool) *Factor {
 	if whole.Table == nil {
 		return nil
 	}
-	f := &Factor{Name: name, c: c, tuned: slices.DeleteFunc(whole.Parts, func(p *Conclusion) bool {
-		return p.tuned.configuration == nil || (feasible && p.tuned.verdict == PartInfeasible)
+	f := &Factor{Name: name, conclusion: c, tunedParts: slices.DeleteFunc(whole.Parts, func(p *Conclusion) bool {
+		return p.tunedResult.configuration == nil || (feasible && p.tunedResult.verdict == PartInfeasible)
 	})}
-	slices.SortFunc(f.tuned, func(a, b *Conclusion) int { return compareParams(a.rows[0].Params, b.rows[0].Params, []string{name}) })
-	for _, part := range f.tuned {
+	slices.SortFunc(f.tunedParts, func(a, b *Conclusion) int { return compareParams(a.rows[0].Params, b.rows[0].Params, []string{name}) })
+	for _, part := range f.tunedParts {
 		v, _ := part.rows[0].Params.Get(name)
 		f.Low = append(f.Low, v)
-		f.Labels = append(f.Labels, labelOf(c.namer.shortened(v)))
-		f.levels = append(f.levels, []*Configuration{part.tuned.configuration})
+		f.Labels = append(f.Labels, labelOf(c.namer.shortenValue(v)))
+		f.levels = append(f.levels, []*Configuration{part.tunedResult.configuration})
 	}
 	f.high = f.Low
 	if len(slices.CompactFunc(slices.Clone(f.Low), func(a, b any) bool { return results.CompareValues(a, b) == 0 })) < len(f.Low) {
@@ -38,7 +38,7 @@ func (c *Conclusion) TunedFactor(name string, feasible bool) *Factor {
 }
 
 // IsTuned reports whether the levels are tuned results.
-func (f *Factor) IsTuned() bool { return f.tuned != nil }
+func (f *Factor) IsTuned() bool { return f.tunedParts != nil }
 
 // ByLastValues returns a tuned factor with the same winners, measured by the last values of their trials.
 func (f *Factor) ByLastValues() *Factor {
@@ -48,10 +48,10 @@ func (f *Factor) ByLastValues() *Factor {
 }
 
 // Caveats returns sentences about the levels that may do better with more tuning, or that lack results.
-func (f *Factor) Caveats() (said []string) {
-	for _, part := range f.tuned {
+func (f *Factor) Caveats() (sentences []string) {
+	for _, part := range f.tunedParts {
 		var tuning, missing []string
-		for _, c := range part.tuned.caveats {
+		for _, c := range part.tunedResult.caveats {
 			if c.Kind == CaveatMissing {
 				missing = append(missing, c.Text)
 			} else {
@@ -59,26 +59,26 @@ func (f *Factor) Caveats() (said []string) {
 			}
 		}
 		if tuning != nil {
-			said = append(said, fmt.Sprintf("More tuning may improve %s (%s)", part.Label, strings.Join(tuning, ", ")))
+			sentences = append(sentences, fmt.Sprintf("More tuning may improve %s (%s)", part.Label, strings.Join(tuning, ", ")))
 		}
 		if missing != nil {
-			said = append(said, fmt.Sprintf("Results of %s are missing (%s)", part.Label, strings.Join(missing, ", ")))
+			sentences = append(sentences, fmt.Sprintf("Results of %s are missing (%s)", part.Label, strings.Join(missing, ", ")))
 		}
 	}
-	return said
+	return sentences
 }
 
 // tunedSum estimates a sum of the tuned results, with a weight for each level.
 func (f *Factor) tunedSum(weight func(level int) float64) Estimate {
-	var parts []weighted
-	for i, part := range f.tuned {
+	var parts []weightedPart
+	for i, part := range f.tunedParts {
 		if w := weight(i); w != 0 {
-			parts = append(parts, weighted{part, w})
+			parts = append(parts, weightedPart{part, w})
 		}
 	}
 	e := tunedSum(parts...)
 	if f.byLast {
-		e.Value = e.last
+		e.Value = e.lastValue
 	}
 	return e
 }
@@ -88,6 +88,6 @@ func (f *Factor) tunedDifference(a, b int) Estimate {
 }
 
 func (f *Factor) tunedSlope() Estimate {
-	n := float64(len(f.tuned))
+	n := float64(len(f.tunedParts))
 	return f.tunedSum(func(level int) float64 { return (float64(level) - (n-1)/2) * 12 / (n * (n + 1)) })
 }

@@ -25,8 +25,8 @@ type Winner struct {
 	Fresh *FreshResult
 
 	partParams sweeps.Params // of the first trial of the part
-	problem    string        // identifies the values of the separate parameters, without the compared ones
-	key        []float64     // orders the winners of a sweep, the best first
+	problemKey string        // identifies the values of the separate parameters, without the compared ones
+	sortKey    []float64     // orders the winners of a sweep, the best first
 }
 
 // Value returns the result that all views state for the winner, which must have a Configuration.
@@ -53,7 +53,7 @@ func (r Ranking) winner() Winner {
 	if len(list) == 0 {
 		return Winner{}
 	}
-	return slices.MinFunc(list, func(a, b Winner) int { return slices.Compare(a.key, b.key) })
+	return slices.MinFunc(list, func(a, b Winner) int { return slices.Compare(a.sortKey, b.sortKey) })
 }
 
 // winner returns the best configuration of a part, or its best unfinished trial if none has a result.
@@ -61,7 +61,7 @@ func (p *partRanking) winner() (w Winner) {
 	if p.goal == "" || len(p.rows) == 0 {
 		return w
 	}
-	w = Winner{Separate: sweeps.Params{}, Front: p.front, partParams: p.rows[0].Params, problem: p.problem()}
+	w = Winner{Separate: sweeps.Params{}, Front: p.front, partParams: p.rows[0].Params, problemKey: p.problemKey()}
 	for _, name := range p.roles.partNames() {
 		w.Separate[name], _ = p.rows[0].Params.Get(name)
 	}
@@ -74,11 +74,11 @@ func (p *partRanking) winner() (w Winner) {
 		mean, biased := float64(s.Mean), 0.0
 		if p.roles.comparedNames() != nil {
 			mean = p.tunedMean()
-			if s.survivors {
+			if s.hasSurvivorBias {
 				biased = 1
 			}
 		}
-		w.key = []float64{0, s.violation, biased, p.goal.Cost(mean)}
+		w.sortKey = []float64{0, s.violation, biased, p.goal.Cost(mean)}
 		return w
 	}
 	isBetter := func(a, b *results.Row) bool {
@@ -94,7 +94,7 @@ func (p *partRanking) winner() (w Winner) {
 		if w.Trial == nil || isBetter(r, w.Trial) {
 			w.Trial = r
 			w.Feasible = r.Violation == 0
-			w.key = []float64{1, r.Violation, p.goal.Cost(v)}
+			w.sortKey = []float64{1, r.Violation, p.goal.Cost(v)}
 		}
 	}
 	return w
@@ -102,7 +102,7 @@ func (p *partRanking) winner() (w Winner) {
 
 // tunedMean returns the result by which a part is compared. The part must have a configuration with a result.
 func (p *partRanking) tunedMean() float64 {
-	if runs := p.freshRuns(); runs != nil {
+	if runs := p.freshSeedRuns(); runs != nil {
 		return MeanOf(seedMeans(runs), "").Value
 	}
 	return float64(p.configurations[0].Mean)
@@ -110,7 +110,7 @@ func (p *partRanking) tunedMean() float64 {
 
 // Summary counts trials by state, and names the winner among them. The rows may have more fields than those that were ranked.
 func (r Ranking) Summary(rows []results.Row) results.Summary {
-	return r.winner().summary(rows, r.whole.file)
+	return r.winner().summary(rows, r.root.file)
 }
 
 func (w Winner) summary(rows []results.Row, file *spec.Spec) results.Summary {

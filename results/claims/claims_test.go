@@ -16,8 +16,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// judged runs a sweep in thought: measure is what its trials report.
-func judged(t *testing.T, file string, measure func(sweeps.Params) map[string]float64) []claims.Finding {
+// findingsOf runs a sweep in thought: measure is what its trials report.
+func findingsOf(t *testing.T, file string, measure func(sweeps.Params) map[string]float64) []claims.Finding {
 	t.Helper()
 	s, plan, err := spec.Read([]byte(file), "test.yaml")
 	if err != nil {
@@ -85,7 +85,7 @@ func TestClaimsAreHeldAgainstTheTrials(t *testing.T) {
 		// With one seed two trials have the same patch size: their heads differ.
 		{1, "maximize", []claims.Verdict{open, open, yes, yes, no, yes, no, yes, no, yes}},
 	} {
-		for i, f := range judged(t, fmt.Sprintf(file, c.seeds, c.goal), measure) {
+		for i, f := range findingsOf(t, fmt.Sprintf(file, c.seeds, c.goal), measure) {
 			if f.Verdict != c.want[i] {
 				t.Errorf("%d seeds, %s: %q is %s, want %s: %s", c.seeds, c.goal, f.Claim.Text, f.Verdict, c.want[i], f.Measured)
 			}
@@ -97,7 +97,7 @@ func TestClaimsAreHeldAgainstTheTrials(t *testing.T) {
 }
 
 func TestMeasuredIsSaid(t *testing.T) {
-	found := judged(t, fmt.Sprintf(file, 3, "maximize"), func(p sweeps.Params) map[string]float64 {
+	found := findingsOf(t, fmt.Sprintf(file, 3, "maximize"), func(p sweeps.Params) map[string]float64 {
 		m := measure(p)
 		if patch, _ := p.Get("patch_size"); patch == int64(4) {
 			m["accuracy"] = 0.7
@@ -127,7 +127,7 @@ claims:
   - {claim: c, larger_is_better: kind}
   - {claim: d, near: {swd: 1}, within: 1}
 `
-	found := judged(t, one, func(sweeps.Params) map[string]float64 { return map[string]float64{"accuracy": 0.5} })
+	found := findingsOf(t, one, func(sweeps.Params) map[string]float64 { return map[string]float64{"accuracy": 0.5} })
 	for i, why := range []string{"repeat: 3", "No trial with heads=5 has a result", "has no order", "No complete trial has a value of swd"} {
 		if text := strings.Join(found[i].Measured, " "); found[i].Verdict != claims.Undecided || !strings.Contains(text, why) {
 			t.Errorf("%s: %s: %q does not say %q", found[i].Claim.Text, found[i].Verdict, text, why)
@@ -160,7 +160,7 @@ claims:
   - {claim: adam is best, best: {optimizer: adam}}
   - {claim: small rates are better, smaller_is_better: learning_rate}
 `
-	found := judged(t, random, func(p sweeps.Params) map[string]float64 {
+	found := findingsOf(t, random, func(p sweeps.Params) map[string]float64 {
 		rate := p["learning_rate"].(float64)
 		loss := 2 + math.Log10(rate)
 		if p["optimizer"] == "adam" {
@@ -194,7 +194,7 @@ claims:
 `
 	wrong := 0
 	for seed := range 100 {
-		found := judged(t, fmt.Sprintf(random, seed), func(p sweeps.Params) map[string]float64 {
+		found := findingsOf(t, fmt.Sprintf(random, seed), func(p sweeps.Params) map[string]float64 {
 			return map[string]float64{"loss": 4 + math.Log10(p["learning_rate"].(float64))}
 		})
 		if found[0].Verdict != claims.Undecided {
@@ -250,7 +250,7 @@ claims:
   - {claim: little noise, best: {heads: 6}, noise: 0.01}
   - {claim: a value, near: {accuracy: 0.5}, within: 0.05, noise: 0.005, at: {heads: 3}}
 `
-	found := judged(t, one, func(p sweeps.Params) map[string]float64 {
+	found := findingsOf(t, one, func(p sweeps.Params) map[string]float64 {
 		return map[string]float64{"accuracy": 0.8 - 0.1*float64(p["heads"].(int64))} // 0.5 and 0.2: 0.3 are 10 times 0.03
 	})
 	for i, want := range []claims.Verdict{claims.Undecided, claims.Supported, claims.Supported, claims.NotSupported, claims.Supported} {
@@ -272,7 +272,7 @@ claims:
   - {claim: one is best, best: {heads: 1}}
   - {claim: one beats two, best: {heads: 1}, than: 2}
 `
-	found := judged(t, many, func(p sweeps.Params) map[string]float64 {
+	found := findingsOf(t, many, func(p sweeps.Params) map[string]float64 {
 		heads, seed := p["heads"].(int64), float64(p["seed"].(int64))
 		noise := 0.01 * (math.Mod(seed+float64(heads), 3) - 1)
 		if heads == 2 {
@@ -364,7 +364,7 @@ func TestDerivedParametersOfAnotherFile(t *testing.T) {
 
 // Many values of a parameter are joined into ranges, and the ends of a trend must stay readable.
 func TestTrendOverRanges(t *testing.T) {
-	found := judged(t, `{method: random, run_cap: 40, trainer: fake, metric: {name: loss, goal: minimize},
+	found := findingsOf(t, `{method: random, run_cap: 40, trainer: fake, metric: {name: loss, goal: minimize},
 parameters: {x: {min: 1.0, max: 9.0}, y: {min: 1.0, max: 9.0}}, claims: [{claim: a, smaller_is_better: x}]}`,
 		func(p sweeps.Params) map[string]float64 { return map[string]float64{"loss": p["x"].(float64)} })
 	if said := found[0].Measured[0]; !regexp.MustCompile(`^Linear trend from x=\(\S+ to \S+\) to \(\S+ to \S+\): `).MatchString(said) {

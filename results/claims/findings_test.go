@@ -53,8 +53,8 @@ func TestVerdictsInFindings(t *testing.T) {
 	}
 }
 
-// published is a claim of a library sweep, with the results that the page gives for the sweep.
-type published struct {
+// publishedResult is a claim of a library sweep, with the results that the page gives for the sweep.
+type publishedResult struct {
 	source     string
 	claim      int
 	noise      float64
@@ -63,7 +63,7 @@ type published struct {
 	results    map[string]map[string]float64 // by the parameters' normalized values, then by metric
 }
 
-func publishedIn(t *testing.T, section, claim string) published {
+func publishedIn(t *testing.T, section, claim string) publishedResult {
 	t.Helper()
 	study, ok := library.Get(studyCommand.FindStringSubmatch(section)[1])
 	if !ok {
@@ -77,7 +77,7 @@ func publishedIn(t *testing.T, section, claim string) published {
 	if at < 0 {
 		t.Fatal("the sweep file has no such claim")
 	}
-	s := published{
+	s := publishedResult{
 		source: string(study.Source), claim: at, noise: file.Claims[at].Noise, objective: file.Objective.Name,
 		results: map[string]map[string]float64{},
 	}
@@ -131,9 +131,9 @@ func parsed(t *testing.T, text string) float64 {
 }
 
 // verdict judges the claim in a sweep with that many seeds, whose objective is the published one plus noise.
-func (s published) verdict(t *testing.T, seeds int, noise func() float64) claims.Verdict {
+func (s publishedResult) verdict(t *testing.T, seeds int, noise func() float64) claims.Verdict {
 	t.Helper()
-	return judged(t, fmt.Sprintf("%s\nrepeat: %d\n", s.source, seeds), func(p sweeps.Params) map[string]float64 {
+	return findingsOf(t, fmt.Sprintf("%s\nrepeat: %d\n", s.source, seeds), func(p sweeps.Params) map[string]float64 {
 		var column []string
 		for _, name := range s.parameters {
 			value, _ := p.Get(name)
@@ -148,7 +148,7 @@ func (s published) verdict(t *testing.T, seeds int, noise func() float64) claims
 }
 
 // seedsNeeded returns the fewest seeds with which 80% of simulated sweeps decide the claim, if the results are the true means.
-func (s published) seedsNeeded(t *testing.T) string {
+func (s publishedResult) seedsNeeded(t *testing.T) string {
 	t.Helper()
 	const simulated = 200
 	r := rand.New(rand.NewPCG(1, 2))

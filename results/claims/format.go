@@ -9,8 +9,8 @@ import (
 	"swath/results/analysis"
 )
 
-// format formats an estimate with its interval, rounded to two digits of the uncertainty and at most five of the value. A difference has a sign.
-func format(e analysis.Estimate, half float64, difference bool) string {
+// formatEstimate formats an estimate with its interval, rounded to two digits of the uncertainty and at most five of the value. A difference has a sign.
+func formatEstimate(e analysis.Estimate, half float64, difference bool) string {
 	if e.N == 0 {
 		return "not measured"
 	}

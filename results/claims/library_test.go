@@ -75,7 +75,7 @@ func TestClaimsOfTheLibrary(t *testing.T) {
 			noise float64
 		}{claims.Supported: {c.yes, 0.001}, claims.NotSupported: {c.no, 0.001}, claims.Undecided: {c.yes, 0.5}} {
 			n := 0.0
-			found := judged(t, seeds, func(p sweeps.Params) map[string]float64 {
+			found := findingsOf(t, seeds, func(p sweeps.Params) map[string]float64 {
 				n++
 				return trials.measure(p, trials.noise*math.Sin(n*n))
 			})

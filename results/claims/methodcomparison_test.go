@@ -31,7 +31,7 @@ claims:
   - {claim: e, no_effect: size, within: 0.3}
 `
 	n := 0.0
-	found := judged(t, file, func(p sweeps.Params) map[string]float64 {
+	found := findingsOf(t, file, func(p sweeps.Params) map[string]float64 {
 		size, off := float64(p["size"].(int64)), float64(p["lr"].(int64)-3)
 		if n++; size == 3 && off == 2 {
 			return map[string]float64{"acc": math.NaN()}

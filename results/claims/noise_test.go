@@ -31,7 +31,7 @@ claims:
 		{"a peak", []float64{0, 45, 58, 50}, claims.NotSupported},
 		{"the opposite trend", []float64{58, 53, 45, 0}, claims.NotSupported},
 	} {
-		found := judged(t, file, func(p sweeps.Params) map[string]float64 {
+		found := findingsOf(t, file, func(p sweeps.Params) map[string]float64 {
 			layers, _ := p.Get("layers")
 			return map[string]float64{"score": c.scores[int(parsed(t, fmt.Sprint(layers)))-1]}
 		})[0]
@@ -44,7 +44,7 @@ claims:
 // In this grid, the two gains of a wider MLP are almost equal by chance, although neither is twice the noise.
 func TestStatedNoiseLimitsTheConfidenceOfASmallGrid(t *testing.T) {
 	accuracy := map[[2]int64]float64{{120, 512}: 0.6127, {120, 1024}: 0.6186, {240, 512}: 0.6491, {240, 1024}: 0.6551}
-	found := judged(t, `
+	found := findingsOf(t, `
 method: grid
 trainer: vit
 metric: {name: accuracy, goal: maximize}

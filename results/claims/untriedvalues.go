@@ -44,7 +44,7 @@ func Of(file *spec.Spec) []spec.Claim {
 			continue // excluded by a constraint
 		}
 		for i, claim := range list {
-			if k := (key{i, caseOf(claim, point.Params)}); !seen[k] && covers(claim, point.Params) {
+			if k := (key{i, caseOf(claim, point.Params)}); !seen[k] && coversPoint(claim, point.Params) {
 				seen[k], list[i].Cases = true, append(list[i].Cases, point.Params)
 			}
 		}
@@ -52,13 +52,13 @@ func Of(file *spec.Spec) []spec.Claim {
 	return list
 }
 
-// covers reports whether a grid point has a value that the claim compares.
-func covers(claim spec.Claim, point sweeps.Params) bool {
-	if claim.Kind == spec.Near || !applies(claim, &results.Row{Params: point}) {
+// coversPoint reports whether a grid point has a value that the claim compares.
+func coversPoint(claim spec.Claim, point sweeps.Params) bool {
+	if claim.Kind == spec.Near || !appliesToTrial(claim, &results.Row{Params: point}) {
 		return false
 	}
 	v, _ := point.Get(claim.Parameter)
-	return isRival(claim, v) || equal(v, claim.Value)
+	return isComparedWith(claim, v) || equal(v, claim.Value)
 }
 
 // gridCase identifies a value of a claim's parameter within one part of a sweep.
@@ -80,15 +80,15 @@ func caseOf(claim spec.Claim, params sweeps.Params) gridCase {
 // valueText formats a parameter's value so that 4 and 4.0 are equal.
 func valueText(v any) string { return sweeps.FormatValue(sweeps.Whole(v)) }
 
-// untried holds the values that a claim covers but no trial has, by part of the sweep.
-type untried map[string][]any
+// untriedValues holds the values that a claim covers but no trial has, by part of the sweep.
+type untriedValues map[string][]any
 
-func findUntried(claim spec.Claim, rows []results.Row) untried {
+func findUntried(claim spec.Claim, rows []results.Row) untriedValues {
 	tried := map[gridCase]bool{}
 	for i := range rows {
 		tried[caseOf(claim, rows[i].Params)] = true
 	}
-	u := untried{}
+	u := untriedValues{}
 	for _, point := range claim.Cases {
 		if c := caseOf(claim, point); !tried[c] {
 			v, _ := point.Get(claim.Parameter)
@@ -99,7 +99,7 @@ func findUntried(claim spec.Claim, rows []results.Row) untried {
 }
 
 // take removes and returns the values of the parts that the trials belong to.
-func (u untried) take(claim spec.Claim, rows []results.Row) (values []any) {
+func (u untriedValues) take(claim spec.Claim, rows []results.Row) (values []any) {
 	for i := range rows {
 		part := caseOf(claim, rows[i].Params).part
 		values = append(values, u[part]...)
@@ -108,13 +108,13 @@ func (u untried) take(claim spec.Claim, rows []results.Row) (values []any) {
 	return values
 }
 
-// parts returns the names of the parts that have not been taken, and so have no trial at all.
-func (u untried) parts() []string {
+// remainingParts returns the names of the parts that have not been taken, and so have no trial at all.
+func (u untriedValues) remainingParts() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(u)), func(part string) bool { return part == "" })
 }
 
-// abridged lists the first few items, and counts the others.
-func abridged(items []string) string {
+// joinFirstFew lists the first few items, and counts the others.
+func joinFirstFew(items []string) string {
 	const shown = 5
 	if len(items) <= shown {
 		return strings.Join(items, ", ")

@@ -54,29 +54,29 @@ func (m *MLflow) Export(ctx context.Context, s *Source) (n Count, err error) {
 	if err != nil {
 		return n, err
 	}
-	e := mlflowExport{MLflow: m, sweep: s, params: results.ParamColumns(fields), names: mlflowNames(fields.Params()), metrics: mlflowNames(fields.Metrics())}
-	if e.experiment, err = m.experiment(ctx, s.Name); err != nil {
+	e := mlflowExport{MLflow: m, sweep: s, params: results.ParamColumns(fields), paramNames: mlflowNames(fields.Params()), metricNames: mlflowNames(fields.Metrics())}
+	if e.experiment, err = m.findOrCreateExperiment(ctx, s.Name); err != nil {
 		return n, err
 	}
-	there, err := m.runs(ctx, e.experiment, string(s.ID))
+	existing, err := m.exportedRuns(ctx, e.experiment, string(s.ID))
 	if err != nil {
 		return n, err
 	}
-	err = s.whole(func(t *sweeps.Trial, at results.Cursor, points pointsOf) error {
-		old, exported := there[strconv.FormatInt(t.Index, 10)]
+	err = s.forEachTrialWithPoints(func(t *sweeps.Trial, at results.Cursor, points pointSeq) error {
+		old, exported := existing[strconv.FormatInt(t.Index, 10)]
 		if !exported || !old.ended || old.attempt != t.Latest().String() {
 			if exported {
 				if err := m.call(ctx, "runs/delete", object{"run_id": old.id}, nil); err != nil {
 					return err
 				}
 			}
-			written, err := e.trial(ctx, t, at, points)
+			written, err := e.exportTrial(ctx, t, at, points)
 			if err != nil {
 				return fmt.Errorf("trial %d: %w", t.Index, err)
 			}
 			n.Points += written
-		} else if mark := s.Marks[t.Index]; !mark.Empty() { // users may have annotated it since the run completed
-			for _, x := range markTags(mark) {
+		} else if annotation := s.Marks[t.Index]; !annotation.Empty() { // users may have annotated it since the run completed
+			for _, x := range annotationTags(annotation) {
 				if err := m.call(ctx, "runs/set-tag", object{"run_id": old.id, "key": x["key"], "value": x["value"]}, nil); err != nil {
 					return err
 				}
@@ -95,8 +95,8 @@ type object = map[string]any
 
 func tag(key, value string) object { return object{"key": key, "value": value} }
 
-// experiment returns the id of the experiment with the given name. It creates the experiment if there is none.
-func (m *MLflow) experiment(ctx context.Context, name string) (string, error) {
+// findOrCreateExperiment returns the id of the experiment with the given name. It creates the experiment if there is none.
+func (m *MLflow) findOrCreateExperiment(ctx context.Context, name string) (string, error) {
 	var got struct {
 		ID         string `json:"experiment_id"`
 		Experiment struct {
@@ -122,8 +122,8 @@ type mlflowRun struct {
 	ended       bool
 }
 
-// runs returns the runs that earlier exports of the sweep created, by trial index.
-func (m *MLflow) runs(ctx context.Context, experiment, sweep string) (map[string]mlflowRun, error) {
+// exportedRuns returns the runs that earlier exports of the sweep created, by trial index.
+func (m *MLflow) exportedRuns(ctx context.Context, experiment, sweep string) (map[string]mlflowRun, error) {
 	found, token := map[string]mlflowRun{}, ""
 	for {
 		var page struct {
@@ -159,15 +159,15 @@ func (m *MLflow) runs(ctx context.Context, experiment, sweep string) (map[string
 // mlflowExport is one export.
 type mlflowExport struct {
 	*MLflow
-	sweep          *Source
-	experiment     string
-	params         []results.Column
-	names, metrics map[string]string // from the sweep's names of parameters and metrics to names that the server accepts
+	sweep                   *Source
+	experiment              string
+	params                  []results.Column
+	paramNames, metricNames map[string]string // from the sweep's names of parameters and metrics to names that the server accepts
 }
 
-// trial creates the run of a trial, and returns the number of its points. It ends the run last, so an ended run
+// exportTrial creates the run of a trial, and returns the number of its points. It ends the run last, so an ended run
 // is complete.
-func (e *mlflowExport) trial(ctx context.Context, t *sweeps.Trial, at results.Cursor, points pointsOf) (written int64, err error) {
+func (e *mlflowExport) exportTrial(ctx context.Context, t *sweeps.Trial, at results.Cursor, points pointSeq) (written int64, err error) {
 	var made struct {
 		Run struct {
 			Info struct {
@@ -177,7 +177,7 @@ func (e *mlflowExport) trial(ctx context.Context, t *sweeps.Trial, at results.Cu
 	}
 	err = e.call(ctx, "runs/create", object{
 		"experiment_id": e.experiment, "run_name": fmt.Sprintf("%s/%d", e.sweep.Name, t.Index), "start_time": millis(t.Started),
-		"tags": append(markTags(e.sweep.Marks[t.Index]), tag(tagSweep, string(e.sweep.ID)), tag(tagTrial, strconv.FormatInt(t.Index, 10)),
+		"tags": append(annotationTags(e.sweep.Marks[t.Index]), tag(tagSweep, string(e.sweep.ID)), tag(tagTrial, strconv.FormatInt(t.Index, 10)),
 			tag(tagAttempt, t.Latest().String()), tag("mlflow.source.name", e.sweep.File)),
 	}, &made)
 	if err != nil {
@@ -194,7 +194,7 @@ func (e *mlflowExport) trial(ctx context.Context, t *sweeps.Trial, at results.Cu
 	for _, c := range e.params {
 		if v := c.Value(at); v != nil {
 			text := []rune(sweeps.FormatValue(v))
-			params = append(params, tag(e.names[c.Name()], string(text[:min(len(text), maxMLflowValue)])))
+			params = append(params, tag(e.paramNames[c.Name()], string(text[:min(len(text), maxMLflowValue)])))
 		}
 		if len(params) == maxMLflowParams {
 			if err := send(); err != nil {
@@ -204,7 +204,7 @@ func (e *mlflowExport) trial(ctx context.Context, t *sweeps.Trial, at results.Cu
 	}
 	for p := range points {
 		metrics = append(metrics, object{
-			"key": cmp.Or(e.metrics[p.Metric], mlflowName(p.Metric)), "value": jsonNumber(p.Value), "step": p.Step, "timestamp": millis(p.Time),
+			"key": cmp.Or(e.metricNames[p.Metric], mlflowName(p.Metric)), "value": jsonNumber(p.Value), "step": p.Step, "timestamp": millis(p.Time),
 		})
 		if len(metrics) == maxMLflowMetrics {
 			if err := send(); err != nil {
@@ -224,8 +224,8 @@ func (e *mlflowExport) trial(ctx context.Context, t *sweeps.Trial, at results.Cu
 	return written, e.call(ctx, "runs/update", object{"run_id": run, "status": status, "end_time": millis(t.Ended)}, nil)
 }
 
-// markTags returns a trial's annotations as tags of its run. MLflow's page shows the note as the run's description.
-func markTags(m sweeps.Annotation) (list []object) {
+// annotationTags returns a trial's annotations as tags of its run. MLflow's page shows the note as the run's description.
+func annotationTags(m sweeps.Annotation) (list []object) {
 	if len(m.Tags) > 0 {
 		list = append(list, tag("tags", strings.Join(m.Tags, " ")))
 	}
@@ -260,15 +260,15 @@ var notInMLflow = lazyregexp.New(`[^\pL\pN_\-. :/]`)
 
 // mlflowNames maps each name to a unique name that the server accepts.
 func mlflowNames(names []string) map[string]string {
-	theirs, taken := map[string]string{}, map[string]bool{}
+	serverNames, taken := map[string]string{}, map[string]bool{}
 	for _, name := range names {
-		as := mlflowName(name)
-		for taken[as] {
-			as += "_"
+		serverName := mlflowName(name)
+		for taken[serverName] {
+			serverName += "_"
 		}
-		theirs[name], taken[as] = as, true
+		serverNames[name], taken[serverName] = serverName, true
 	}
-	return theirs
+	return serverNames
 }
 
 // mlflowName converts a name to one that the server accepts. The server also uses the name as a path.
@@ -287,16 +287,16 @@ type mlflowError struct {
 func (e *mlflowError) Error() string { return e.Message + " (" + e.Code + ")" }
 
 // call sends a request to the server: POST if it has a body, otherwise GET.
-func (m *MLflow) call(ctx context.Context, what string, body, answer any) error {
+func (m *MLflow) call(ctx context.Context, endpoint string, body, result any) error {
 	method, content := http.MethodGet, io.Reader(nil)
 	if body != nil {
 		b, err := json.Marshal(body)
 		if err != nil {
-			return fmt.Errorf("MLflow: %s: %w", what, err)
+			return fmt.Errorf("MLflow: %s: %w", endpoint, err)
 		}
 		method, content = http.MethodPost, bytes.NewReader(b)
 	}
-	r, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(m.URL, "/")+"/api/2.0/mlflow/"+what, content)
+	r, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(m.URL, "/")+"/api/2.0/mlflow/"+endpoint, content)
 	if err != nil {
 		return fmt.Errorf("%w: MLflow server: %w", sweeps.ErrInvalid, err)
 	}
@@ -307,31 +307,31 @@ func (m *MLflow) call(ctx context.Context, what string, body, answer any) error 
 	case m.User != "":
 		r.SetBasicAuth(m.User, m.Password)
 	}
-	got, err := http.DefaultClient.Do(r)
+	response, err := http.DefaultClient.Do(r)
 	if err != nil {
-		if asked := (*url.Error)(nil); errors.As(err, &asked) {
-			err = asked.Err // without the address, which is named below
+		if urlErr := (*url.Error)(nil); errors.As(err, &urlErr) {
+			err = urlErr.Err // without the address, which is named below
 		}
 		return fmt.Errorf("%w: no MLflow server answers at %s: %w", sweeps.ErrUnavailable, m.URL, err)
 	}
-	defer func() { _ = got.Body.Close() }() // read to its end, or not wanted
-	b, err := io.ReadAll(got.Body)
+	defer func() { _ = response.Body.Close() }() // read to its end, or not wanted
+	b, err := io.ReadAll(response.Body)
 	if err != nil {
 		return fmt.Errorf("%w: MLflow server: %w", sweeps.ErrUnavailable, err)
 	}
-	what, _, _ = strings.Cut(what, "?")
-	if got.StatusCode != http.StatusOK {
-		refused := &mlflowError{}
-		if json.Unmarshal(b, refused) != nil || refused.Code == "" {
-			refused = &mlflowError{Code: got.Status, Message: strings.TrimSpace(string(b[:min(len(b), 200)]))}
+	endpoint, _, _ = strings.Cut(endpoint, "?")
+	if response.StatusCode != http.StatusOK {
+		serverErr := &mlflowError{}
+		if json.Unmarshal(b, serverErr) != nil || serverErr.Code == "" {
+			serverErr = &mlflowError{Code: response.Status, Message: strings.TrimSpace(string(b[:min(len(b), 200)]))}
 		}
-		return fmt.Errorf("the MLflow server refuses %s: %w", what, refused)
+		return fmt.Errorf("the MLflow server refuses %s: %w", endpoint, serverErr)
 	}
-	if answer == nil {
+	if result == nil {
 		return nil
 	}
-	if err := json.Unmarshal(b, answer); err != nil {
-		return fmt.Errorf("%s is not an MLflow server: its response to %s is not JSON: %w", m.URL, what, err)
+	if err := json.Unmarshal(b, result); err != nil {
+		return fmt.Errorf("%s is not an MLflow server: its response to %s is not JSON: %w", m.URL, endpoint, err)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 
 // Parquet writes the same tables as [CSV]. Columns have the type of their values.
 func Parquet(s *Source, path string) (Count, error) {
-	return tables(s, path, "parquet", parquetTrials, parquetSeries)
+	return writeTables(s, path, "parquet", newTrialsParquet, newSeriesParquet)
 }
 
 // parquetWriter writes rows as Parquet. The library cannot convert maps to rows if the columns are known only
@@ -26,10 +26,10 @@ type parquetWriter[T any] struct {
 	batch  []parquet.Row
 }
 
-// rowGroup limits the rows in memory. A group is buffered with all its columns.
-const rowGroup = 100_000
+// rowGroupSize limits the rows in memory. A group is buffered with all its columns.
+const rowGroupSize = 100_000
 
-func parquetTrials(w io.Writer, columns []results.Column) (*parquetWriter[results.Cursor], error) {
+func newTrialsParquet(w io.Writer, columns []results.Column) (*parquetWriter[results.Cursor], error) {
 	names, nodes := make([]string, len(columns)), make([]parquet.Node, len(columns))
 	for i, c := range columns {
 		names[i] = c.Name()
@@ -45,7 +45,7 @@ func parquetTrials(w io.Writer, columns []results.Column) (*parquetWriter[result
 	}), nil
 }
 
-func parquetSeries(w io.Writer) (*parquetWriter[results.SeriesRow], error) {
+func newSeriesParquet(w io.Writer) (*parquetWriter[results.SeriesRow], error) {
 	names := []string{"trial", "index", "metric", "step", "value", "time"}
 	nodes := []parquet.Node{
 		parquetText(), parquet.Int(64), parquetText(), parquet.Int(64), parquet.Leaf(parquet.DoubleType), parquet.Timestamp(parquet.Microsecond),
@@ -67,18 +67,18 @@ func newParquet[T any](w io.Writer, table string, names []string, nodes []parque
 		group[name] = parquet.Optional(nodes[i])
 	}
 	p := &parquetWriter[T]{values: values, row: make([]any, len(names))}
-	schema := parquet.NewSchema(table, ordered{group, names})
-	p.out = parquet.NewGenericWriter[any](w, schema, parquet.Compression(&parquet.Zstd), parquet.MaxRowsPerRowGroup(rowGroup))
+	schema := parquet.NewSchema(table, orderedGroup{group, names})
+	p.out = parquet.NewGenericWriter[any](w, schema, parquet.Compression(&parquet.Zstd), parquet.MaxRowsPerRowGroup(rowGroupSize))
 	return p
 }
 
-// ordered is a group that keeps its columns in the order of names; parquet.Group sorts them alphabetically.
-type ordered struct {
+// orderedGroup is a group that keeps its columns in the order of names; parquet.Group sorts them alphabetically.
+type orderedGroup struct {
 	parquet.Group
 	names []string
 }
 
-func (o ordered) Fields() []parquet.Field {
+func (o orderedGroup) Fields() []parquet.Field {
 	fields := o.Group.Fields()
 	slices.SortFunc(fields, func(a, b parquet.Field) int {
 		return slices.Index(o.names, a.Name()) - slices.Index(o.names, b.Name())
@@ -91,11 +91,11 @@ func (p *parquetWriter[T]) Write(row T) error {
 	p.values(&row, p.row)
 	line := make(parquet.Row, len(p.row))
 	for i, v := range p.row {
-		there := 1
+		definitionLevel := 1
 		var value parquet.Value
 		switch v := v.(type) {
 		case nil:
-			there = 0
+			definitionLevel = 0
 		case string:
 			value = parquet.ValueOf(strings.ToValidUTF8(v, "\uFFFD"))
 		case time.Time:
@@ -103,7 +103,7 @@ func (p *parquetWriter[T]) Write(row T) error {
 		default:
 			value = parquet.ValueOf(v)
 		}
-		line[i] = value.Level(0, there, i)
+		line[i] = value.Level(0, definitionLevel, i)
 	}
 	p.batch = append(p.batch, line)
 	if len(p.batch) < 1000 {

@@ -29,8 +29,8 @@ func (s *Source) ResultWarnings() sweeps.Warnings {
 	return s.AllWarnings.AtLeast(sweeps.LevelResults).Without(sweeps.WarnBetterEarlier)
 }
 
-// rows visits the trials, each with its record and with a cursor for columns, and stops at an error of fn.
-func (s *Source) rows(fn func(t *sweeps.Trial, at results.Cursor) error) error {
+// forEachTrial visits the trials, each with its record and with a cursor for columns, and stops at an error of fn.
+func (s *Source) forEachTrial(fn func(t *sweeps.Trial, at results.Cursor) error) error {
 	return s.Trials.Batches(func(b *columns.Batch, records []*sweeps.Trial) (err error) {
 		readErr := results.EachRowOf(&results.Source{Name: s.Name, Marks: s.Marks}, results.ObjectivesOf(s.Spec), b, s.Now, func(at results.Cursor) bool {
 			err = fn(records[0], at)
@@ -59,8 +59,8 @@ func (s *Source) fields() (results.Fields, error) {
 	})
 }
 
-// whole visits the trials together with their points. The points can only be read while fn runs.
-func (s *Source) whole(fn func(t *sweeps.Trial, at results.Cursor, points pointsOf) error) error {
+// forEachTrialWithPoints visits the trials together with their points. The points can only be read while fn runs.
+func (s *Source) forEachTrialWithPoints(fn func(t *sweeps.Trial, at results.Cursor, points pointSeq) error) error {
 	type piece struct {
 		index  int64
 		points []sweeps.Point
@@ -70,19 +70,19 @@ func (s *Source) whole(fn func(t *sweeps.Trial, at results.Cursor, points points
 		readErr = s.Series(func(index int64, points []sweeps.Point) bool { return yield(piece{index, points}) })
 	})
 	defer stop()
-	now, more := next()
-	err := s.rows(func(t *sweeps.Trial, at results.Cursor) error {
-		for more && now.index < t.Index { // skip points that fn did not read, and points of trials that started after the rows were read
-			now, more = next()
+	current, more := next()
+	err := s.forEachTrial(func(t *sweeps.Trial, at results.Cursor) error {
+		for more && current.index < t.Index { // skip points that fn did not read, and points of trials that started after the rows were read
+			current, more = next()
 		}
 		err := fn(t, at, func(yield func(sweeps.Point) bool) {
-			for more && now.index == t.Index {
-				for _, p := range now.points {
+			for more && current.index == t.Index {
+				for _, p := range current.points {
 					if !yield(p) {
 						return
 					}
 				}
-				now, more = next()
+				current, more = next()
 			}
 		})
 		return cmp.Or(err, readErr)
@@ -90,5 +90,5 @@ func (s *Source) whole(fn func(t *sweeps.Trial, at results.Cursor, points points
 	return cmp.Or(err, readErr)
 }
 
-// pointsOf are the points of a trial, metric by metric. They can be read once.
-type pointsOf = iter.Seq[sweeps.Point]
+// pointSeq are the points of a trial, metric by metric. They can be read once.
+type pointSeq = iter.Seq[sweeps.Point]

@@ -20,7 +20,7 @@ type Count struct{ Trials, Points int64 }
 
 // CSV writes trials.csv and series.csv into a directory, or the trials alone into a file whose name ends in .csv.
 func CSV(s *Source, path string) (Count, error) {
-	return tables(s, path, "csv", func(w io.Writer, columns []results.Column) (*results.Writer[results.Cursor], error) {
+	return writeTables(s, path, "csv", func(w io.Writer, columns []results.Column) (*results.Writer[results.Cursor], error) {
 		return results.NewWriter(w, results.CSV, results.Layout{Columns: columns})
 	}, func(w io.Writer) (*results.Writer[results.SeriesRow], error) {
 		return results.NewSeriesWriter(w, results.CSV, results.Layout{})
@@ -33,7 +33,9 @@ func KeepsWarnings(format, path string) bool {
 }
 
 // isTable reports whether a path names a single table, and no directory.
-func isTable(ending, path string) bool { return strings.EqualFold(filepath.Ext(path), "."+ending) }
+func isTable(extension, path string) bool {
+	return strings.EqualFold(filepath.Ext(path), "."+extension)
+}
 
 // writer takes the rows of a table.
 type writer[T any] interface {
@@ -41,31 +43,31 @@ type writer[T any] interface {
 	Close() error
 }
 
-// tables writes a table of the trials and, if path is a directory, a table of their points and the rules that rank them.
-func tables[R writer[results.Cursor], P writer[results.SeriesRow]](
-	s *Source, path, ending string, trials func(io.Writer, []results.Column) (R, error), points func(io.Writer) (P, error),
+// writeTables writes a table of the trials and, if path is a directory, a table of their points and the rules that rank them.
+func writeTables[R writer[results.Cursor], P writer[results.SeriesRow]](
+	s *Source, path, extension string, trials func(io.Writer, []results.Column) (R, error), points func(io.Writer) (P, error),
 ) (n Count, err error) {
 	fields, err := s.fields()
 	if err != nil {
 		return n, err
 	}
-	dir, alone := path, isTable(ending, path)
-	if alone {
+	dir, isSingleTable := path, isTable(extension, path)
+	if isSingleTable {
 		dir = filepath.Dir(path)
 	} else {
-		path = filepath.Join(dir, "trials."+ending)
+		path = filepath.Join(dir, "trials."+extension)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return n, fmt.Errorf("cannot create the export directory: %w", err)
 	}
 	rules := s.Spec.RankingRules()
 	rules.Origins, rules.Warnings = map[int64]sweeps.OriginKind{}, s.ResultWarnings()
-	err = write(path, func(w io.Writer) error {
+	err = writeFileAtomically(path, func(w io.Writer) error {
 		out, err := trials(w, results.ExportColumns(fields))
 		if err != nil {
 			return err
 		}
-		err = s.rows(func(t *sweeps.Trial, at results.Cursor) error {
+		err = s.forEachTrial(func(t *sweeps.Trial, at results.Cursor) error {
 			n.Trials++
 			if kind := t.Origin.Kind; kind.AddsSeed() || kind.Extends() {
 				rules.Origins[t.Index] = kind
@@ -77,19 +79,19 @@ func tables[R writer[results.Cursor], P writer[results.SeriesRow]](
 		}
 		return out.Close()
 	})
-	if err != nil || alone {
+	if err != nil || isSingleTable {
 		return n, err
 	}
-	err = write(filepath.Join(dir, spec.RankingRulesFile), func(w io.Writer) error { return json.NewEncoder(w).Encode(rules) })
+	err = writeFileAtomically(filepath.Join(dir, spec.RankingRulesFile), func(w io.Writer) error { return json.NewEncoder(w).Encode(rules) })
 	if err != nil {
 		return n, err
 	}
-	err = write(filepath.Join(dir, "series."+ending), func(w io.Writer) error {
+	err = writeFileAtomically(filepath.Join(dir, "series."+extension), func(w io.Writer) error {
 		out, err := points(w)
 		if err != nil {
 			return err
 		}
-		err = s.whole(func(t *sweeps.Trial, _ results.Cursor, points pointsOf) error {
+		err = s.forEachTrialWithPoints(func(t *sweeps.Trial, _ results.Cursor, points pointSeq) error {
 			for p := range points {
 				n.Points++
 				row := results.SeriesRow{Trial: t.ID, Index: t.Index, Metric: p.Metric, Step: p.Step, Value: p.Value, Time: p.Time}
@@ -107,8 +109,8 @@ func tables[R writer[results.Cursor], P writer[results.SeriesRow]](
 	return n, err
 }
 
-// write replaces a file atomically: it fills a temporary file, then renames it.
-func write(path string, fill func(io.Writer) error) (err error) {
+// writeFileAtomically replaces a file atomically: it fills a temporary file, then renames it.
+func writeFileAtomically(path string, fill func(io.Writer) error) (err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*")
 	if err != nil {
 		return fmt.Errorf("export to %s: %w", path, err)

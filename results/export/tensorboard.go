@@ -26,21 +26,21 @@ func TensorBoard(s *Source, dir string) (n Count, err error) {
 	}
 	params := results.ParamColumns(fields)
 	digits := len(strconv.FormatInt(max(0, s.Next-1), 10)) // so that names sort in order of index
-	err = s.whole(func(t *sweeps.Trial, at results.Cursor, points pointsOf) error {
+	err = s.forEachTrialWithPoints(func(t *sweeps.Trial, at results.Cursor, points pointSeq) error {
 		n.Trials++
-		folder := filepath.Join(dir, fmt.Sprintf("%0*d", digits, t.Index))
-		if err := os.MkdirAll(folder, 0o755); err != nil {
+		trialDir := filepath.Join(dir, fmt.Sprintf("%0*d", digits, t.Index))
+		if err := os.MkdirAll(trialDir, 0o755); err != nil {
 			return fmt.Errorf("cannot create the directory of trial %d: %w", t.Index, err)
 		}
-		return write(filepath.Join(folder, "events.out.tfevents.swath"), func(w io.Writer) error {
+		return writeFileAtomically(filepath.Join(trialDir, "events.out.tfevents.swath"), func(w io.Writer) error {
 			log := eventLog{w: w}
-			log.event(t.Started, 0, 3, []byte("brain.Event:2"))
-			log.hparams(t.Started, "session_start_info", 3, sessionStart(t, at, params))
+			log.writeEvent(t.Started, 0, 3, []byte("brain.Event:2"))
+			log.writeHParams(t.Started, "session_start_info", 3, encodeSessionStart(t, at, params))
 			for p := range points {
 				n.Points++
-				log.event(p.Time, p.Step, 5, value(p.Metric, field(nil, 2, float32(p.Value))))
+				log.writeEvent(p.Time, p.Step, 5, encodeSummary(p.Metric, appendField(nil, 2, float32(p.Value))))
 			}
-			log.hparams(t.Ended, "session_end_info", 4, sessionEnd(t))
+			log.writeHParams(t.Ended, "session_end_info", 4, encodeSessionEnd(t))
 			return log.err
 		})
 	})
@@ -54,12 +54,12 @@ type eventLog struct {
 	err error
 }
 
-// event writes an event with one field beside time and step.
-func (l *eventLog) event(at time.Time, step int64, number protowire.Number, content []byte) {
+// writeEvent writes an event with one field beside time and step.
+func (l *eventLog) writeEvent(at time.Time, step int64, number protowire.Number, content []byte) {
 	b := append(l.buf[:0], make([]byte, 12)...)
-	b = field(b, 1, unixSeconds(at))
-	b = field(b, 2, step)
-	b = field(b, number, content)
+	b = appendField(b, 1, unixSeconds(at))
+	b = appendField(b, 2, step)
+	b = appendField(b, number, content)
 	size := len(b) - 12
 	binary.LittleEndian.PutUint64(b, uint64(size))
 	binary.LittleEndian.PutUint32(b[8:], checksum(b[:8]))
@@ -79,41 +79,43 @@ func checksum(b []byte) uint32 {
 	return (c>>15 | c<<17) + 0xa282ead8
 }
 
-// hparams writes data for TensorBoard's plugin hparams. kind is the number of a field in HParamsPluginData.
-func (l *eventLog) hparams(at time.Time, tag string, kind protowire.Number, content []byte) {
-	plugin := field(field(nil, 1, "hparams"), 2, field(nil, kind, content))
-	l.event(at, 0, 5, value("_hparams_/"+tag, field(nil, 9, field(nil, 1, plugin))))
+// writeHParams writes data for TensorBoard's plugin hparams. kind is the number of a field in HParamsPluginData.
+func (l *eventLog) writeHParams(at time.Time, tag string, kind protowire.Number, content []byte) {
+	plugin := appendField(appendField(nil, 1, "hparams"), 2, appendField(nil, kind, content))
+	l.writeEvent(at, 0, 5, encodeSummary("_hparams_/"+tag, appendField(nil, 9, appendField(nil, 1, plugin))))
 }
 
-// value encodes a Summary with one value: a tag, and further fields that are already encoded.
-func value(tag string, more []byte) []byte { return field(nil, 1, append(field(nil, 1, tag), more...)) }
+// encodeSummary encodes a Summary with one value: a tag, and further fields that are already encoded.
+func encodeSummary(tag string, more []byte) []byte {
+	return appendField(nil, 1, append(appendField(nil, 1, tag), more...))
+}
 
-// sessionStart encodes a SessionStartInfo. The columns give a parameter the same type in all trials. If it were
+// encodeSessionStart encodes a SessionStartInfo. The columns give a parameter the same type in all trials. If it were
 // text in one trial and a number in another, TensorBoard would hide trials.
-func sessionStart(t *sweeps.Trial, at results.Cursor, params []results.Column) (b []byte) {
+func encodeSessionStart(t *sweeps.Trial, at results.Cursor, params []results.Column) (b []byte) {
 	for _, c := range params {
 		var v []byte // a google.protobuf.Value
 		switch x := c.Value(at).(type) {
 		case nil:
 			continue
 		case bool:
-			v = field(nil, 4, x)
+			v = appendField(nil, 4, x)
 		case int64:
-			v = field(nil, 2, float64(x))
+			v = appendField(nil, 2, float64(x))
 		case float64:
-			v = field(nil, 2, x)
+			v = appendField(nil, 2, x)
 		case string:
-			v = field(nil, 3, x)
+			v = appendField(nil, 3, x)
 		}
-		b = field(b, 1, field(field(nil, 1, c.Name()), 2, v))
+		b = appendField(b, 1, appendField(appendField(nil, 1, c.Name()), 2, v))
 	}
-	return field(b, 5, unixSeconds(t.Started))
+	return appendField(b, 5, unixSeconds(t.Started))
 }
 
-// sessionEnd encodes a SessionEndInfo.
-func sessionEnd(t *sweeps.Trial) []byte {
+// encodeSessionEnd encodes a SessionEndInfo.
+func encodeSessionEnd(t *sweeps.Trial) []byte {
 	status := map[sweeps.TrialState]int64{sweeps.TrialFinished: 1, sweeps.TrialFailed: 2, sweeps.TrialRunning: 3}[t.State]
-	return field(field(nil, 1, status), 2, unixSeconds(t.Ended))
+	return appendField(appendField(nil, 1, status), 2, unixSeconds(t.Ended))
 }
 
 func unixSeconds(t time.Time) float64 {
@@ -123,8 +125,8 @@ func unixSeconds(t time.Time) float64 {
 	return float64(t.UnixMicro()) / 1e6
 }
 
-// field appends a field of a protobuf message, encoded by its type.
-func field[T bool | int64 | float32 | float64 | string | []byte](b []byte, number protowire.Number, v T) []byte {
+// appendField appends a field of a protobuf message, encoded by its type.
+func appendField[T bool | int64 | float32 | float64 | string | []byte](b []byte, number protowire.Number, v T) []byte {
 	switch v := any(v).(type) {
 	case bool:
 		return protowire.AppendVarint(protowire.AppendTag(b, number, protowire.VarintType), protowire.EncodeBool(v))

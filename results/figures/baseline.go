@@ -31,7 +31,7 @@ func (d Data) addBaseline(f *plot.Figure) bool {
 	}
 	var values []float64
 	for i := range d.Rows {
-		if v, ok := d.value(&d.Rows[i]); ok && d.isBaseline(&d.Rows[i]) {
+		if v, ok := d.resultOf(&d.Rows[i]); ok && d.isBaseline(&d.Rows[i]) {
 			values = append(values, v)
 		}
 	}

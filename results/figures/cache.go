@@ -14,8 +14,8 @@ type cache struct {
 	goals       map[string]sweeps.Goal
 	importances map[string]analysis.Importances
 	distinct    map[string][]any
-	settings    map[string][]setting
-	bestFirst   map[string][]setting
+	groups      map[string][]trialGroup
+	bestFirst   map[string][]trialGroup
 }
 
 // Cached returns data whose figures share intermediate results, which makes a series of figures of a large sweep much faster. File, Answer
@@ -23,21 +23,21 @@ type cache struct {
 func (d Data) Cached() Data {
 	d.cache = &cache{
 		rows: d.Rows, goals: results.GoalsOf(d.File), importances: map[string]analysis.Importances{}, distinct: map[string][]any{},
-		settings: map[string][]setting{}, bestFirst: map[string][]setting{},
+		groups: map[string][]trialGroup{}, bestFirst: map[string][]trialGroup{},
 	}
 	return d
 }
 
-// cached returns the cache. It is empty and keeps nothing if there is none, or if this copy of the data has other rows.
-func (d Data) cached() cache {
+// validCache returns the cache. It is empty and keeps nothing if there is none, or if this copy of the data has other rows.
+func (d Data) validCache() cache {
 	if c := d.cache; c != nil && len(c.rows) == len(d.Rows) && len(c.rows) > 0 && &c.rows[0] == &d.Rows[0] {
 		return *c
 	}
 	return cache{}
 }
 
-// remember returns the result for the names, and computes it if the map does not have it. Callers must not modify the result.
-func remember[T any](known map[string]T, names []string, compute func() T) T {
+// memoize returns the result for the names, and computes it if the map does not have it. Callers must not modify the result.
+func memoize[T any](known map[string]T, names []string, compute func() T) T {
 	key := fmt.Sprintf("%q", names)
 	v, has := known[key]
 	if !has {
@@ -59,5 +59,5 @@ func (d Data) goal() sweeps.Goal {
 
 // Importances returns the importance of each parameter for the objective.
 func (d Data) Importances() analysis.Importances {
-	return remember(d.cached().importances, nil, func() analysis.Importances { return analysis.ImportancesOf(d.File, d.Rows) })
+	return memoize(d.validCache().importances, nil, func() analysis.Importances { return analysis.ImportancesOf(d.File, d.Rows) })
 }

@@ -12,7 +12,7 @@ import (
 	"swath/sweeps"
 )
 
-const mostCompared = 15 // settings in a figure
+const maxConfigurations = 15 // settings in a figure
 
 // Settings shows the mean of the metric in each setting with its interval, the best at the top. With by, each combination of the values of these
 // parameters is a setting.
@@ -20,11 +20,11 @@ func (d Data) Settings(by []string) Figure {
 	hasIndex := false // many values do not fit in a label, so it begins with a trial that has them
 	if len(by) == 0 {
 		by = d.Ranked()
-		hasIndex = len(by) > mostNamed
+		hasIndex = len(by) > maxLegendParams
 	}
-	list := slices.DeleteFunc(d.means(by...), func(s *analysis.Configuration) bool { return s.Count == 0 })
+	list := slices.DeleteFunc(d.groupMeans(by...), func(s *analysis.Configuration) bool { return s.Count == 0 })
 	all := len(list)
-	list = list[:min(all, mostCompared)]
+	list = list[:min(all, maxConfigurations)]
 	f := plot.Figure{X: plot.Axis{Label: d.Metric}, Y: plot.Axis{Label: strings.Join(by, ", ")}}
 	equal, others := plot.Series{Label: "best or contender", Hue: 1}, plot.Series{Label: "worse", Hue: 2, Style: 1}
 	undecided := plot.Series{Label: "distant contender", Hue: 3, Style: 2}
@@ -36,7 +36,7 @@ func (d Data) Settings(by []string) Figure {
 			v, _ := s.Params.Get(name)
 			values = append(values, v)
 		}
-		label := setting{values: values}.label(by)
+		label := trialGroup{values: values}.label(by)
 		if hasIndex {
 			label = fmt.Sprintf("#%d, %s", s.Trials[0], label)
 		}
@@ -57,9 +57,9 @@ func (d Data) Settings(by []string) Figure {
 	if hasIndex {
 		f.Y.Label = "trial, " + f.Y.Label
 	}
-	caption := fmt.Sprintf("The mean of the %s", d.measured())
+	caption := fmt.Sprintf("The mean of the %s", d.metricCaption())
 	if all > len(list) {
-		caption += " in " + bestOf(len(list), all)
+		caption += " in " + bestOfCaption(len(list), all)
 	}
 	if !known || results.GoalsOf(d.File)[d.Metric] == "" { // chance is unknown, or no value is better than another
 		equal.Points, others.Points = append(equal.Points, others.Points...), nil
@@ -73,13 +73,13 @@ func (d Data) Settings(by []string) Figure {
 			f.Series = append(f.Series, dots)
 		}
 	}
-	return Figure{f, caption + d.lost() + d.cut() + d.basis(by...) + "."}
+	return Figure{f, caption + d.divergedCaption() + d.stoppedCaption() + d.meansCaption(by...) + "."}
 }
 
 // Front shows the settings by two metrics with a goal. A line joins the best trade-offs, in steps: between two of them, nobody has measured more
 // than the worse one.
 func (d Data) Front() (Figure, error) {
-	answer := d.answer()
+	answer := d.conclusion()
 	if len(answer.Goals) < 2 {
 		return Figure{}, fmt.Errorf("%w: a Pareto front needs two metrics with a goal in the sweep file", sweeps.ErrInvalid)
 	}
@@ -117,7 +117,7 @@ func (d Data) Front() (Figure, error) {
 			f.Series = append(f.Series, others)
 		}
 	}
-	return Figure{f, fmt.Sprintf("The mean %s and %s of each configuration; the line is the Pareto front%s%s.", y.Name, x.Name, d.lost(), d.cut())}, nil
+	return Figure{f, fmt.Sprintf("The mean %s and %s of each configuration; the line is the Pareto front%s%s.", y.Name, x.Name, d.divergedCaption(), d.stoppedCaption())}, nil
 }
 
 // Part is a figure that shares its axes with others.
@@ -162,11 +162,11 @@ func Together(parts []Part) Figure {
 		captions = append(captions, part.Caption)
 	}
 	out.Y.Label = strings.Join(labels, ", ")
-	return Figure{out, joined(captions)}
+	return Figure{out, joinCaptions(captions)}
 }
 
-// joined makes one caption of several. Captions of curves that differ only in the metric become one sentence.
-func joined(captions []string) string {
+// joinCaptions makes one caption of several. Captions of curves that differ only in the metric become one sentence.
+func joinCaptions(captions []string) string {
 	var metrics []string
 	var shared string
 	for i, caption := range captions {

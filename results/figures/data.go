@@ -70,16 +70,16 @@ func (s Spread) String() string {
 	}
 }
 
-// centre names what the span is around.
-func (s Spread) centre() string {
+// centerName names what the span is around.
+func (s Spread) centerName() string {
 	if s == Quartiles {
 		return "median"
 	}
 	return "mean"
 }
 
-// around returns the mean of the numbers, or the median, and the span around it; ok is false for fewer than two numbers.
-func (s Spread) around(numbers []float64) (mean, low, high float64, ok bool) {
+// centerAndBand returns the mean of the numbers, or the median, and the span around it; ok is false for fewer than two numbers.
+func (s Spread) centerAndBand(numbers []float64) (mean, low, high float64, ok bool) {
 	mean, sd, half := results.Interval(numbers)
 	switch {
 	case len(numbers) < 2:
@@ -94,95 +94,99 @@ func (s Spread) around(numbers []float64) (mean, low, high float64, ok bool) {
 	return mean, mean - sd, mean + sd, true
 }
 
-// of returns the mean of a group of settings, and the span around it; ok is false if it has only one value.
-func (s Spread) of(group *analysis.Configuration) (mean, low, high float64, ok bool) {
+// bandOfGroup returns the mean of a group of settings, and the span around it; ok is false if it has only one value.
+func (s Spread) bandOfGroup(group *analysis.Configuration) (mean, low, high float64, ok bool) {
 	if half := float64(group.CI); s == Confidence && half > 0 {
 		return float64(group.Mean), float64(group.Mean) - half, float64(group.Mean) + half, true
 	}
-	return s.around(group.Values())
+	return s.centerAndBand(group.Values())
 }
 
-// maximised reports whether large values of the metric are good.
-func (d Data) maximised() bool {
+// isMaximized reports whether large values of the metric are good.
+func (d Data) isMaximized() bool {
 	return d.goal() == sweeps.Maximize
 }
 
-// value is the trial's value of the metric. ok is false for a trial that did not finish, diverged, or has no finite value.
-func (d Data) value(r *results.Row) (v float64, ok bool) {
-	v, ok = d.reported(r)
+// resultOf is the trial's value of the metric. ok is false for a trial that did not finish, diverged, or has no finite value.
+func (d Data) resultOf(r *results.Row) (v float64, ok bool) {
+	v, ok = d.reportedValue(r)
 	return v, ok && r.State == sweeps.TrialFinished && !r.Diverged(d.Metric)
 }
 
-// early reports whether the trial was stopped early, so that its value is not that of a whole training.
-func (d Data) early(r *results.Row) bool {
+// isStoppedEarly reports whether the trial was stopped early, so that its value is not that of a whole training.
+func (d Data) isStoppedEarly(r *results.Row) bool {
 	return r.Stopped() && !r.Diverged(d.Metric)
 }
 
-// lost says how many trials a figure leaves out because they diverged.
-func (d Data) lost() string { return d.counted("; without %s that diverged", d.diverged) }
+// divergedCaption says how many trials a figure leaves out because they diverged.
+func (d Data) divergedCaption() string {
+	return d.countCaption("; without %s that diverged", d.hasDiverged)
+}
 
-func (d Data) diverged(r *results.Row) bool {
+func (d Data) hasDiverged(r *results.Row) bool {
 	return r.State == sweeps.TrialFinished && r.Diverged(d.Metric)
 }
 
-// cut says how many trials a figure leaves out because they were stopped early.
-func (d Data) cut() string { return d.counted("; without %s stopped early", d.early) }
+// stoppedCaption says how many trials a figure leaves out because they were stopped early.
+func (d Data) stoppedCaption() string {
+	return d.countCaption("; without %s stopped early", d.isStoppedEarly)
+}
 
-// counted says how many trials are of a kind; empty for none.
-func (d Data) counted(words string, is func(*results.Row) bool) string {
+// countCaption says how many trials are of a kind; empty for none.
+func (d Data) countCaption(format string, matches func(*results.Row) bool) string {
 	n := 0
 	for i := range d.Rows {
-		if is(&d.Rows[i]) {
+		if matches(&d.Rows[i]) {
 			n++
 		}
 	}
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprintf(words, plural.Count(n, "trial"))
+	return fmt.Sprintf(format, plural.Count(n, "trial"))
 }
 
-// reported is the value of the metric that the trial has reached, whether it finished or not: the best if the metric has
+// reportedValue is the value of the metric that the trial has reached, whether it finished or not: the best if the metric has
 // a goal, else the last. ok is false if there is no finite value.
-func (d Data) reported(r *results.Row) (v float64, ok bool) {
+func (d Data) reportedValue(r *results.Row) (v float64, ok bool) {
 	v, ok = r.Best[d.Metric]
 	if d.goal() == "" || (r.Stopped() && math.IsNaN(v)) { // a pruned trial of a define-by-run sweep has no best value
 		v, ok = r.Metrics[d.Metric]
 	}
-	return v, ok && finite(v)
+	return v, ok && isFinite(v)
 }
 
-func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
+func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
 // Apart returns the parameters by which Curves should group trials, so that readers can distinguish the curves. In a grid of many
 // configurations, it is the most important parameter. Otherwise it is none, which gives a curve for each configuration: a mean over
 // a searched range describes no training run, and depends on where the search happened to look.
 func (d Data) Apart() []string {
 	names := d.Ranked()
-	if len(names) < 2 || len(d.unsorted(d.Varying())) <= few/2 || slices.ContainsFunc(names, func(name string) bool { return !d.Colors(name) }) {
+	if len(names) < 2 || len(d.cachedGroups(d.Varying())) <= maxDistinguishable/2 || slices.ContainsFunc(names, func(name string) bool { return !d.Colors(name) }) {
 		return nil
 	}
 	isSampled := d.File.Method != spec.Grid && d.File.Trainer != spec.Imported
-	if isSampled || d.answer().Adaptive || !d.answer().Factor(names[0], true).Paired() {
+	if isSampled || d.conclusion().Adaptive || !d.conclusion().Factor(names[0], true).Paired() {
 		return nil
 	}
-	return append(names[:1], slices.DeleteFunc(d.answer().Separate(), func(name string) bool { return name == names[0] })...)
+	return append(names[:1], slices.DeleteFunc(d.conclusion().Separate(), func(name string) bool { return name == names[0] })...)
 }
 
 // Colors reports whether a parameter has so few values that each can have a color.
-func (d Data) Colors(name string) bool { return len(d.distinct(name)) <= few }
+func (d Data) Colors(name string) bool { return len(d.distinctValues(name)) <= maxDistinguishable }
 
-// answer is what the sweep says about its objective.
-func (d Data) answer() *analysis.Conclusion {
+// conclusion is what the sweep says about its objective.
+func (d Data) conclusion() *analysis.Conclusion {
 	if d.Answer != nil {
 		return d.Answer
 	}
 	return analysis.Conclude(d.File, d.Rows)
 }
 
-// means returns the groups of settings that share the values of parameters, with their means of the metric.
-func (d Data) means(by ...string) []*analysis.Configuration {
-	answer := d.answer()
+// groupMeans returns the groups of settings that share the values of parameters, with their means of the metric.
+func (d Data) groupMeans(by ...string) []*analysis.Configuration {
+	answer := d.conclusion()
 	if d.Metric != answer.Metric {
 		answer = analysis.ConcludeFor(d.Metric, d.File, d.Rows)
 	}
@@ -193,9 +197,9 @@ func (d Data) means(by ...string) []*analysis.Configuration {
 	return answer.Configurations
 }
 
-// basis names what the means of groups omit or combine, for a caption.
-func (d Data) basis(by ...string) (text string) {
-	answer := d.answer()
+// meansCaption names what the means of groups omit or combine, for a caption.
+func (d Data) meansCaption(by ...string) (text string) {
+	answer := d.conclusion()
 	if budget := d.File.Budget; budget != nil && !slices.Contains(by, budget.Parameter) {
 		text += "; means have only the trials with the largest " + budget.Parameter
 	}
@@ -211,21 +215,21 @@ func (d Data) basis(by ...string) (text string) {
 }
 
 // Varying returns the parameters that differ between the trials, without averaged and derived parameters, and without the budget.
-func (d Data) Varying() []string { return slices.Clone(d.answer().Names) }
+func (d Data) Varying() []string { return slices.Clone(d.conclusion().Names) }
 
 // Ranked returns the parameters that differ, the most important first. Separate parameters come second, so that figures of two
 // parameters do not mix datasets.
 func (d Data) Ranked() []string {
 	names := d.Varying()
 	d.Importances().Sort(names)
-	separate := slices.DeleteFunc(d.answer().Separate(), func(name string) bool { return !slices.Contains(names, name) })
+	separate := slices.DeleteFunc(d.conclusion().Separate(), func(name string) bool { return !slices.Contains(names, name) })
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(separate, name) })
 	return slices.Insert(names, min(len(names), 1), separate...)
 }
 
-// distinct returns the values of a parameter in their order.
-func (d Data) distinct(name string) []any {
-	return remember(d.cached().distinct, []string{name}, func() (values []any) {
+// distinctValues returns the values of a parameter in their order.
+func (d Data) distinctValues(name string) []any {
+	return memoize(d.validCache().distinct, []string{name}, func() (values []any) {
 		seen := map[string]bool{}
 		var key []byte
 		for i := range d.Rows {
@@ -241,9 +245,9 @@ func (d Data) distinct(name string) []any {
 	})
 }
 
-func key(v any) string { return string(sweeps.AppendPoint(nil, v)) }
+func valueKey(v any) string { return string(sweeps.AppendPoint(nil, v)) }
 
-func number(v any) (float64, bool) {
+func asNumber(v any) (float64, bool) {
 	switch v := v.(type) {
 	case int64:
 		return float64(v), true
@@ -254,57 +258,57 @@ func number(v any) (float64, bool) {
 	}
 }
 
-// few is how many values of a parameter can be distinguished at a glance.
-const few = 8
+// maxDistinguishable is how many values of a parameter can be distinguished at a glance.
+const maxDistinguishable = 8
 
 // axis returns the axis of a parameter, and a function that returns the place of a value on it.
 func (d Data) axis(name string) (plot.Axis, func(v any) float64) {
-	values := d.distinct(name)
+	values := d.distinctValues(name)
 	axis := plot.Axis{Label: name, Whole: true}
 	var numbers []float64
 	for _, v := range values {
-		x, is := number(v)
+		x, is := asNumber(v)
 		if !is {
-			return named(name, values)
+			return categoricalAxis(name, values)
 		}
 		_, whole := v.(int64)
 		axis.Whole = axis.Whole && whole
 		numbers = append(numbers, x)
 	}
-	axis.Log = len(numbers) > 0 && numbers[0] > 0 && (d.logarithmic(name) || geometric(numbers))
-	if len(numbers) <= few {
+	axis.Log = len(numbers) > 0 && numbers[0] > 0 && (d.isLogDistributed(name) || isLogSpaced(numbers))
+	if len(numbers) <= maxDistinguishable {
 		axis.Marks = numbers
 	}
-	return axis, func(v any) float64 { x, _ := number(v); return x }
+	return axis, func(v any) float64 { x, _ := asNumber(v); return x }
 }
 
 // Named counts the values of a parameter that are not numbers.
 func (d Data) Named(name string) (n int) {
-	for _, v := range d.distinct(name) {
-		if _, is := number(v); !is {
+	for _, v := range d.distinctValues(name) {
+		if _, is := asNumber(v); !is {
 			n++
 		}
 	}
 	return n
 }
 
-// named returns an axis with a name for each value.
-func named(name string, values []any) (plot.Axis, func(v any) float64) {
+// categoricalAxis returns an axis with a name for each value.
+func categoricalAxis(name string, values []any) (plot.Axis, func(v any) float64) {
 	axis, place := plot.Axis{Label: name}, map[string]float64{}
 	for i, v := range values {
-		place[key(v)] = float64(i)
+		place[valueKey(v)] = float64(i)
 		axis.Names = append(axis.Names, Short(v))
 	}
 	return axis, func(v any) float64 {
-		if at, ok := place[key(v)]; ok {
+		if at, ok := place[valueKey(v)]; ok {
 			return at
 		}
 		return math.NaN()
 	}
 }
 
-// logarithmic reports whether the sweep file gives the parameter a logarithmic distribution.
-func (d Data) logarithmic(name string) bool {
+// isLogDistributed reports whether the sweep file gives the parameter a logarithmic distribution.
+func (d Data) isLogDistributed(name string) bool {
 	for _, p := range d.File.Space.Parameters() {
 		if p.Name == name {
 			return strings.Contains(string(p.Distribution), "log")
@@ -313,8 +317,8 @@ func (d Data) logarithmic(name string) bool {
 	return false
 }
 
-// geometric reports whether ascending numbers span about a decade, and are more evenly spaced on a logarithmic scale.
-func geometric(numbers []float64) bool {
+// isLogSpaced reports whether ascending numbers span about a decade, and are more evenly spaced on a logarithmic scale.
+func isLogSpaced(numbers []float64) bool {
 	low := numbers[0]
 	high := numbers[len(numbers)-1]
 	half := numbers[len(numbers)/2]
@@ -324,44 +328,44 @@ func geometric(numbers []float64) bool {
 	return low > 0 && high/low >= 8 && math.Abs(half-math.Sqrt(low)*math.Sqrt(high)) < math.Abs(half-low/2-high/2)
 }
 
-// decades reports whether a metric needs a logarithmic scale: small values are good, all are positive, and they
+// needsLogScale reports whether a metric needs a logarithmic scale: small values are good, all are positive, and they
 // span three decades.
-func (d Data) decades(values []float64) bool {
-	values = slices.DeleteFunc(slices.Clone(values), func(v float64) bool { return !finite(v) })
-	return !d.maximised() && len(values) > 0 && slices.Min(values) > 0 && slices.Max(values)/slices.Min(values) >= 1000
+func (d Data) needsLogScale(values []float64) bool {
+	values = slices.DeleteFunc(slices.Clone(values), func(v float64) bool { return !isFinite(v) })
+	return !d.isMaximized() && len(values) > 0 && slices.Min(values) > 0 && slices.Max(values)/slices.Min(values) >= 1000
 }
 
 // Groups returns the trials that share the values of the parameters, in the order of these values.
 func (d Data) Groups(by []string) (groups [][]*results.Row) {
-	for _, s := range d.settings(by) {
+	for _, s := range d.sortedGroups(by) {
 		groups = append(groups, s.rows)
 	}
 	return groups
 }
 
-// setting is a group of trials that share parameter values.
-type setting struct {
+// trialGroup is a group of trials that share parameter values.
+type trialGroup struct {
 	values []any
 	rows   []*results.Row
 }
 
-// settings groups the trials by their values of the parameters, and sorts the groups by these values.
-func (d Data) settings(by []string) []setting {
-	all := d.unsorted(by)
-	return sorted(all, func(a, b int) int { return all[a].compare(all[b]) })
+// sortedGroups groups the trials by their values of the parameters, and sorts the groups by these values.
+func (d Data) sortedGroups(by []string) []trialGroup {
+	all := d.cachedGroups(by)
+	return sortGroups(all, func(a, b int) int { return all[a].compare(all[b]) })
 }
 
-func (s setting) compare(other setting) int {
+func (s trialGroup) compare(other trialGroup) int {
 	return slices.CompareFunc(s.values, other.values, results.CompareValues)
 }
 
-// unsorted is settings in the order of their first trials.
-func (d Data) unsorted(by []string) []setting {
-	return remember(d.cached().settings, by, func() []setting { return d.group(by) })
+// cachedGroups is settings in the order of their first trials.
+func (d Data) cachedGroups(by []string) []trialGroup {
+	return memoize(d.validCache().groups, by, func() []trialGroup { return d.groupTrials(by) })
 }
 
-func (d Data) group(by []string) []setting {
-	var all []setting
+func (d Data) groupTrials(by []string) []trialGroup {
+	var all []trialGroup
 	place, values := map[string]int{}, make([]any, len(by))
 	var key []byte
 	for i := range d.Rows {
@@ -373,31 +377,31 @@ func (d Data) group(by []string) []setting {
 		if !known {
 			at = len(all)
 			place[string(key)] = at
-			all = append(all, setting{values: slices.Clone(values)})
+			all = append(all, trialGroup{values: slices.Clone(values)})
 		}
 		all[at].rows = append(all[at].rows, &d.Rows[i])
 	}
 	return all
 }
 
-// sorted returns a copy of the settings, stably sorted. compare gets two positions. For many settings this is several times as fast as
+// sortGroups returns a copy of the settings, stably sorted. compare gets two positions. For many settings this is several times as fast as
 // slices.SortStableFunc.
-func sorted(list []setting, compare func(a, b int) int) []setting {
+func sortGroups(list []trialGroup, compare func(a, b int) int) []trialGroup {
 	order := make([]int, len(list))
 	for i := range order {
 		order[i] = i
 	}
 	slices.SortFunc(order, func(a, b int) int { return cmp.Or(compare(a, b), a-b) })
-	out := make([]setting, len(list))
+	out := make([]trialGroup, len(list))
 	for i, at := range order {
 		out[i] = list[at]
 	}
 	return out
 }
 
-// of returns the setting with only the values of the given names.
-func (s setting) of(all, names []string) setting {
-	some := setting{rows: s.rows}
+// selectParams returns the setting with only the values of the given names.
+func (s trialGroup) selectParams(all, names []string) trialGroup {
+	some := trialGroup{rows: s.rows}
 	for _, name := range names {
 		some.values = append(some.values, s.values[slices.Index(all, name)])
 	}
@@ -405,7 +409,7 @@ func (s setting) of(all, names []string) setting {
 }
 
 // label formats the values of a setting, whose parameters are by.
-func (s setting) label(by []string) string {
+func (s trialGroup) label(by []string) string {
 	var parts []string
 	for i, v := range s.values {
 		if v == nil {
@@ -428,7 +432,7 @@ func Short(v any) string {
 // Check returns an error for a name that is not a parameter of the trials.
 func (d Data) Check(names ...string) error {
 	for _, name := range names {
-		if len(d.distinct(name)) == 0 && len(d.Rows) > 0 {
+		if len(d.distinctValues(name)) == 0 && len(d.Rows) > 0 {
 			return fmt.Errorf("%w: the trials have no parameter %q: they have %s", sweeps.ErrInvalid, name, strings.Join(results.ParamsOf(d.Rows), ", "))
 		}
 	}

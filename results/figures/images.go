@@ -52,9 +52,9 @@ func Albums(files []File) []Album {
 }
 
 const (
-	mostSettings = 4       // whose pictures are shown
-	mostTimes    = 5       // epochs or steps for which they are shown
-	mostPixels   = 1 << 25 // of a picture: a larger one is left out
+	maxImageGroups = 4       // whose pictures are shown
+	maxImageSteps  = 5       // epochs or steps for which they are shown
+	maxPixels      = 1 << 25 // of a picture: a larger one is left out
 )
 
 // Images shows the pictures of an album: a row for each setting, and a column for each epoch or step. If the
@@ -68,18 +68,18 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 			ofTrial[f.Index] = append(ofTrial[f.Index], f)
 		}
 	}
-	d.joinContinued(ofTrial, strings.Contains(album.Name, "*"))
-	var settings []setting
-	for _, s := range d.settings(by) {
+	d.mergeContinuedTrials(ofTrial, strings.Contains(album.Name, "*"))
+	var groups []trialGroup
+	for _, s := range d.sortedGroups(by) {
 		if i := slices.IndexFunc(s.rows, func(r *results.Row) bool { return len(ofTrial[r.Index]) > 0 }); i >= 0 {
 			s.rows = s.rows[i : i+1]
-			settings = append(settings, s)
+			groups = append(groups, s)
 		}
 	}
-	all := len(settings)
-	settings = d.chosen(settings, mostSettings)
+	all := len(groups)
+	groups = d.representativeGroups(groups, maxImageGroups)
 	unit, steps := "", []int64(nil)
-	for _, s := range settings {
+	for _, s := range groups {
 		for _, f := range ofTrial[s.rows[0].Index] {
 			if u, n := f.Step(); u != "" {
 				unit, steps = u, append(steps, n)
@@ -87,16 +87,16 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 		}
 	}
 	slices.Sort(steps)
-	steps = results.EvenlySpaced(slices.Compact(steps), mostTimes)
+	steps = results.EvenlySpaced(slices.Compact(steps), maxImageSteps)
 	var f plot.Images
-	for i, s := range settings {
-		name := s.told(by)
+	for i, s := range groups {
+		name := s.multilineLabel(by)
 		files := ofTrial[s.rows[0].Index]
 		if len(steps) < 2 {
 			if i == 0 {
-				f.Cells = [][]image.Image{make([]image.Image, len(settings))}
+				f.Cells = [][]image.Image{make([]image.Image, len(groups))}
 			}
-			img, err := picture(files[0], read)
+			img, err := readImage(files[0], read)
 			if err != nil {
 				return Figure{}, err
 			}
@@ -110,7 +110,7 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 			if at < 0 {
 				continue
 			}
-			img, err := picture(file, read)
+			img, err := readImage(file, read)
 			if err != nil {
 				return Figure{}, err
 			}
@@ -124,18 +124,18 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 	}
 	caption := album.Name
 	if len(steps) == 1 { // no column shows the step
-		caption = ofTrial[settings[0].rows[0].Index][0].Name
+		caption = ofTrial[groups[0].rows[0].Index][0].Name
 	}
-	if len(settings) < all {
-		caption += fmt.Sprintf(" of %d of %d configurations: the best for each %s", len(settings), all, d.Ranked()[0])
+	if len(groups) < all {
+		caption += fmt.Sprintf(" of %d of %d configurations: the best for each %s", len(groups), all, d.Ranked()[0])
 	}
 	return Figure{f, caption + "."}, nil
 }
 
-// joinContinued gives the files of trials that continue each other to the longest of them. In a series over time, each has only the images
+// mergeContinuedTrials gives the files of trials that continue each other to the longest of them. In a series over time, each has only the images
 // of the epochs that it added, so together they fill one row. Otherwise, the longest trial of a multi-fidelity search represents its
 // configuration, as in the summary.
-func (d Data) joinContinued(ofTrial map[int64][]File, series bool) {
+func (d Data) mergeContinuedTrials(ofTrial map[int64][]File, series bool) {
 	length, derived := d.File.Continue, []string(nil)
 	switch {
 	case d.File.Budget != nil:
@@ -173,8 +173,8 @@ func (d Data) joinContinued(ofTrial map[int64][]File, series bool) {
 	}
 }
 
-// told formats the parameters of a setting, one in each line.
-func (s setting) told(by []string) string {
+// multilineLabel formats the parameters of a setting, one in each line.
+func (s trialGroup) multilineLabel(by []string) string {
 	var lines []string
 	for i, name := range by {
 		lines = append(lines, sweeps.ParamText(name, s.values[i]))
@@ -182,48 +182,48 @@ func (s setting) told(by []string) string {
 	return strings.Join(lines, "\n")
 }
 
-// chosen limits the settings: it keeps the best one for each value of the most important parameter.
-func (d Data) chosen(settings []setting, most int) []setting {
-	if len(settings) <= most {
-		return settings
+// representativeGroups limits the settings: it keeps the best one for each value of the most important parameter.
+func (d Data) representativeGroups(groups []trialGroup, limit int) []trialGroup {
+	if len(groups) <= limit {
+		return groups
 	}
-	var few []setting
+	var kept []trialGroup
 	first, seen := slices.Index(d.Varying(), d.Ranked()[0]), map[string]bool{}
-	for _, s := range d.bestFirst(settings, d.Varying()) {
-		if k := key(s.values[first]); !seen[k] && len(few) < most {
+	for _, s := range d.sortBestFirst(groups, d.Varying()) {
+		if k := valueKey(s.values[first]); !seen[k] && len(kept) < limit {
 			seen[k] = true
-			few = append(few, s)
+			kept = append(kept, s)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(settings), func(s setting) bool {
-		return !slices.ContainsFunc(few, func(f setting) bool { return key(f.values) == key(s.values) })
+	return slices.DeleteFunc(slices.Clone(groups), func(s trialGroup) bool {
+		return !slices.ContainsFunc(kept, func(f trialGroup) bool { return valueKey(f.values) == valueKey(s.values) })
 	})
 }
 
-// picture reads a picture; nil if the file is not a picture, or a huge one.
-func picture(f File, read func(File) ([]byte, error)) (image.Image, error) {
+// readImage reads a picture; nil if the file is not a picture, or a huge one.
+func readImage(f File, read func(File) ([]byte, error)) (image.Image, error) {
 	b, err := read(f)
 	if err != nil {
 		return nil, err
 	}
 	size, _, _ := image.DecodeConfig(bytes.NewReader(b)) // 0 if it is not a picture: a trainer may write any file
-	if size.Width <= 0 || size.Height <= 0 || size.Width > mostPixels/size.Height {
+	if size.Width <= 0 || size.Height <= 0 || size.Width > maxPixels/size.Height {
 		return nil, nil
 	}
 	img, _, _ := image.Decode(bytes.NewReader(b)) // nil if it is not a picture
 	return img, nil
 }
 
-// bestFirst orders settings, whose parameters are by, as the answer does.
-func (d Data) bestFirst(settings []setting, by []string) []setting {
-	answer := d.answer()
-	merges := slices.ContainsFunc(answer.Names, func(name string) bool { return !slices.Contains(by, name) })
-	if merges || len(settings) != len(answer.Configurations) { // otherwise each group is a configuration
-		answer = answer.By(by)
+// sortBestFirst orders settings, whose parameters are by, as the answer does.
+func (d Data) sortBestFirst(groups []trialGroup, by []string) []trialGroup {
+	conclusion := d.conclusion()
+	merges := slices.ContainsFunc(conclusion.Names, func(name string) bool { return !slices.Contains(by, name) })
+	if merges || len(groups) != len(conclusion.Configurations) { // otherwise each group is a configuration
+		conclusion = conclusion.By(by)
 	}
 	place := make(map[int64]int, len(d.Rows))
-	if answer != nil {
-		parts := answer.Each()
+	if conclusion != nil {
+		parts := conclusion.Each()
 		for at, part := range parts { // the best configuration of each dataset or method comes first
 			for i, s := range part.Configurations {
 				for _, index := range s.Trials {
@@ -232,8 +232,8 @@ func (d Data) bestFirst(settings []setting, by []string) []setting {
 			}
 		}
 	}
-	places := make([]int, len(settings))
-	for i, s := range settings {
+	places := make([]int, len(groups))
+	for i, s := range groups {
 		places[i] = math.MaxInt
 		for _, r := range s.rows { // a multi-fidelity search ranks only the longest trial of a configuration
 			if at, has := place[r.Index]; has {
@@ -242,10 +242,10 @@ func (d Data) bestFirst(settings []setting, by []string) []setting {
 			}
 		}
 	}
-	return sorted(settings, func(a, b int) int {
+	return sortGroups(groups, func(a, b int) int {
 		if places[a] != places[b] {
 			return places[a] - places[b]
 		}
-		return settings[a].compare(settings[b])
+		return groups[a].compare(groups[b])
 	})
 }

@@ -17,7 +17,7 @@ func (f Figure) Labelled(labels spec.Labels) Figure {
 	relabel := func(a *plot.Axis) (factor float64) {
 		_, factor = labels.Of(a.Label)
 		a.Label = labels.Each(a.Label)
-		a.Marks = scaled(a.Marks, factor)
+		a.Marks = multiplyAll(a.Marks, factor)
 		return factor
 	}
 	switch chart := f.Drawing.(type) {
@@ -42,7 +42,7 @@ func (f Figure) Labelled(labels spec.Labels) Figure {
 		text, factor := labels.Of(strings.TrimPrefix(chart.Label, "mean "))
 		chart.Label, chart.Values = "mean "+text, slices.Clone(chart.Values)
 		for i, row := range chart.Values {
-			chart.Values[i] = scaled(row, factor)
+			chart.Values[i] = multiplyAll(row, factor)
 		}
 		f.Drawing = chart
 	case plot.Parallel:
@@ -66,7 +66,7 @@ func (f Figure) Labelled(labels spec.Labels) Figure {
 	return f
 }
 
-func scaled(numbers []float64, factor float64) []float64 {
+func multiplyAll(numbers []float64, factor float64) []float64 {
 	numbers = slices.Clone(numbers)
 	for i := range numbers {
 		numbers[i] *= factor

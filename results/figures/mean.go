@@ -20,35 +20,35 @@ type Mean struct {
 	Left     int         // finished trials whose curves do not count
 }
 
-const mostSteps = 250 // at which a mean is computed
+const maxSteps = 250 // at which a mean is computed
 
 // Mean returns the mean of the trials' curves, as the answer to a sweep has means: first of the seeds of each setting, then of the settings. The same
 // trials count at each step, so the mean does not jump where a trial ends. It ends where the first of them does.
 func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, points map[int64][]plot.Point) (m Mean) {
-	rows, m.Left = lasting(rows, points)
-	settings, place := [][][]plot.Point(nil), map[string]int{}
+	rows, m.Left = trialsForMean(rows, points)
+	groups, place := [][][]plot.Point(nil), map[string]int{}
 	var steps []float64
 	for _, r := range rows {
 		key := configurations.Key(r.Params)
 		at, known := place[key]
 		if !known {
-			at = len(settings)
-			place[key], settings = at, append(settings, nil)
+			at = len(groups)
+			place[key], groups = at, append(groups, nil)
 		}
-		settings[at] = append(settings[at], points[r.Index])
+		groups[at] = append(groups[at], points[r.Index])
 		for _, p := range points[r.Index] {
 			steps = append(steps, p.X)
 		}
 	}
-	m.Trials, m.Settings = len(rows), len(settings)
+	m.Trials, m.Settings = len(rows), len(groups)
 	if m.Trials == 1 {
 		m.Points = points[rows[0].Index]
 		return m
 	}
 	slices.Sort(steps)
-	steps = results.EvenlySpaced(slices.Compact(steps), mostSteps)
-	read := make([][]int, len(settings)) // how far each curve was read
-	for i, curves := range settings {
+	steps = results.EvenlySpaced(slices.Compact(steps), maxSteps)
+	read := make([][]int, len(groups)) // how far each curve was read
+	for i, curves := range groups {
 		read[i] = make([]int, len(curves))
 	}
 	for i, step := range steps {
@@ -57,23 +57,23 @@ func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, po
 			to = math.Nextafter(steps[i+1], 0)
 		}
 		var means, values []float64
-		whole := true
-		for j, curves := range settings {
+		complete := true
+		for j, curves := range groups {
 			values = nil
 			for k, c := range curves {
 				v, ok := valueAt(c, &read[j][k], step, to)
-				values, whole = append(values, v), whole && ok
+				values, complete = append(values, v), complete && ok
 			}
 			mean, _, _ := results.Interval(values)
 			means = append(means, mean)
 		}
-		if !whole {
+		if !complete {
 			continue
 		}
-		if len(settings) == 1 { // then the spread is that of the seeds
+		if len(groups) == 1 { // then the spread is that of the seeds
 			means = values
 		}
-		mean, low, high, ok := s.around(means)
+		mean, low, high, ok := s.centerAndBand(means)
 		m.Points = append(m.Points, plot.Point{X: step, Y: mean})
 		if ok {
 			m.Spread = append(m.Spread, plot.Span{X: step, Low: low, High: high})
@@ -82,38 +82,38 @@ func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, po
 	return m
 }
 
-// lasting returns the trials whose curves count in a mean, and how many finished ones do not. Running trials count only while none has finished.
+// trialsForMean returns the trials whose curves count in a mean, and how many finished ones do not. Running trials count only while none has finished.
 // Those that diverged or were stopped early count only if all did, and none counts that ended before nine tenths of the longest curve.
-func lasting(rows []*results.Row, points map[int64][]plot.Point) (left []*results.Row, lost int) {
+func trialsForMean(rows []*results.Row, points map[int64][]plot.Point) (kept []*results.Row, omitted int) {
 	done := false
 	for _, r := range rows {
 		if len(points[r.Index]) > 0 && r.State != sweeps.TrialFailed && !r.Discarded() {
-			left, done = append(left, r), done || r.State == sweeps.TrialFinished
+			kept, done = append(kept, r), done || r.State == sweeps.TrialFinished
 		}
 	}
 	if !done {
-		return left, 0
+		return kept, 0
 	}
-	without := func(is func(r *results.Row) bool) {
-		if some := slices.DeleteFunc(slices.Clone(left), is); len(some) > 0 {
-			left = some
+	dropUnlessAll := func(matches func(r *results.Row) bool) {
+		if some := slices.DeleteFunc(slices.Clone(kept), matches); len(some) > 0 {
+			kept = some
 		}
 	}
-	without(func(r *results.Row) bool { return r.State != sweeps.TrialFinished })
-	all := len(left)
-	without(func(r *results.Row) bool { c := points[r.Index]; return !finite(c[len(c)-1].Y) })
-	without((*results.Row).Stopped)
+	dropUnlessAll(func(r *results.Row) bool { return r.State != sweeps.TrialFinished })
+	all := len(kept)
+	dropUnlessAll(func(r *results.Row) bool { c := points[r.Index]; return !isFinite(c[len(c)-1].Y) })
+	dropUnlessAll((*results.Row).Stopped)
 	ends, longest := map[int64]float64{}, 0.0
-	for _, r := range left {
+	for _, r := range kept {
 		for _, p := range points[r.Index] {
-			if finite(p.Y) {
+			if isFinite(p.Y) {
 				ends[r.Index] = p.X
 			}
 		}
 		longest = max(longest, ends[r.Index])
 	}
-	without(func(r *results.Row) bool { return ends[r.Index] < 0.9*longest })
-	return left, all - len(left)
+	dropUnlessAll(func(r *results.Row) bool { return ends[r.Index] < 0.9*longest })
+	return kept, all - len(kept)
 }
 
 // valueAt returns the mean of a curve's points from a step to another. If there are none, it interpolates between the points around them. at keeps
@@ -138,24 +138,24 @@ func valueAt(curve []plot.Point, at *int, from, to float64) (float64, bool) {
 	return a.Y + part*(b.Y-a.Y), !math.IsNaN(a.Y) && !math.IsNaN(b.Y)
 }
 
-// counted says of what lines are the mean: of 3 trials, or of 2 to 4 settings. It is empty if each is a single curve.
-func counted(means []Mean) string {
-	trials, settings := []int{}, []int{}
+// sampleSizeText says of what lines are the mean: of 3 trials, or of 2 to 4 settings. It is empty if each is a single curve.
+func sampleSizeText(means []Mean) string {
+	trials, configurations := []int{}, []int{}
 	for _, m := range means {
 		if m.Trials > 0 {
-			trials, settings = append(trials, m.Trials), append(settings, m.Settings)
+			trials, configurations = append(trials, m.Trials), append(configurations, m.Settings)
 		}
 	}
 	unit := "configurations"
-	if len(trials) == 0 || slices.Max(settings) == 1 {
-		unit, settings = "trials", trials
+	if len(trials) == 0 || slices.Max(configurations) == 1 {
+		unit, configurations = "trials", trials
 	}
 	switch {
-	case len(trials) == 0 || slices.Max(settings) == 1:
+	case len(trials) == 0 || slices.Max(configurations) == 1:
 		return ""
-	case slices.Min(settings) < slices.Max(settings):
-		return fmt.Sprintf("%d to %d %s", slices.Min(settings), slices.Max(settings), unit)
+	case slices.Min(configurations) < slices.Max(configurations):
+		return fmt.Sprintf("%d to %d %s", slices.Min(configurations), slices.Max(configurations), unit)
 	default:
-		return fmt.Sprintf("%d %s", settings[0], unit)
+		return fmt.Sprintf("%d %s", configurations[0], unit)
 	}
 }

@@ -26,7 +26,7 @@ type Methods struct {
 
 // Methods returns the compared values of each problem; none if the sweep compares nothing.
 func (d Data) Methods() (list []Methods) {
-	answer := d.answer()
+	answer := d.conclusion()
 	if d.Metric != answer.Metric {
 		answer = analysis.ConcludeFor(d.Metric, d.File, d.Rows)
 	}
@@ -87,13 +87,13 @@ func (m Methods) MainParameter() string {
 // Sensitivity shows the objective against a tuned parameter, with a line for each compared value. A line joins the best results, because
 // the mean over the other parameters is mostly one of bad configurations.
 func (m Methods) Sensitivity(x string) Figure {
-	const mostDots, ranges = 300, 8
+	const maxDots, ranges = 300, 8
 	d := m.data
 	axis, place := d.axis(x)
-	f := plot.Figure{X: axis, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.ordered()}
+	f := plot.Figure{X: axis, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.areNumeric()}
 	// slot returns the range of x within which only the best result is on the line.
-	slot, values := func(at float64) float64 { return at }, d.distinct(x)
-	continuous := len(axis.Names) == 0 && len(values) > mostCells
+	slot, values := func(at float64) float64 { return at }, d.distinctValues(x)
+	continuous := len(axis.Names) == 0 && len(values) > maxCells
 	if continuous {
 		scale := slot
 		if axis.Log {
@@ -126,24 +126,24 @@ func (m Methods) Sensitivity(x string) Figure {
 			f.Series, dots = append(f.Series, line), append(dots, others)
 		}
 	}
-	caption := fmt.Sprintf("The %s against %s, for each %s%s; ", d.measured(), x, m.legend, m.forProblem())
+	caption := fmt.Sprintf("The %s against %s, for each %s%s; ", d.metricCaption(), x, m.legend, m.problemSuffix())
 	if continuous {
 		caption += fmt.Sprintf("a line joins the best configurations in %d ranges of %s", ranges, x)
-		if len(all) <= mostDots {
+		if len(all) <= maxDots {
 			f.Series, caption = append(f.Series, dots...), caption+", and each dot is a configuration"
 		}
 	} else {
 		caption += "each point is the best configuration with its value of " + x
 	}
-	f.Y.Log = d.decades(all)
-	return Figure{f, caption + m.omittedSeeds() + "."}
+	f.Y.Log = d.needsLogScale(all)
+	return Figure{f, caption + m.omittedSeedsCaption() + "."}
 }
 
 // Tuning shows the best result against the number of configurations, with a line for each compared value. A line that still rises
 // needs more trials. The order of a grid or an import means nothing, so their lines are averages over all orders.
 func (m Methods) Tuning() Figure {
 	d := m.data
-	f := plot.Figure{X: plot.Axis{Label: "configurations tried", Whole: true}, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.ordered()}
+	f := plot.Figure{X: plot.Axis{Label: "configurations tried", Whole: true}, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.areNumeric()}
 	unordered := d.File.Method == spec.Grid || d.File.Trainer == spec.Imported
 	var all []float64
 	for i, part := range m.parts {
@@ -151,7 +151,7 @@ func (m Methods) Tuning() Figure {
 		if unordered {
 			line.Points = expectedBest(part)
 		} else {
-			line.Points = steps(part.TuningCurve())
+			line.Points = staircase(part.TuningCurve())
 		}
 		for _, p := range line.Points {
 			all, f.X.Log = append(all, p.Y), f.X.Log || p.X > 100
@@ -160,25 +160,25 @@ func (m Methods) Tuning() Figure {
 			f.Series = append(f.Series, line)
 		}
 	}
-	f.Y.Log = d.decades(all)
+	f.Y.Log = d.needsLogScale(all)
 	what := "The best result so far"
 	if unordered {
 		what = "The expected best result of configurations drawn at random"
 	}
-	caption := fmt.Sprintf("%s, for each %s%s, by the %s", what, m.legend, m.forProblem(), d.measured())
-	return Figure{f, caption + m.omittedSeeds() + "."}
+	caption := fmt.Sprintf("%s, for each %s%s, by the %s", what, m.legend, m.problemSuffix(), d.metricCaption())
+	return Figure{f, caption + m.omittedSeedsCaption() + "."}
 }
 
-// omittedSeeds explains why the points of a settled sweep differ from the means in its tables.
-func (m Methods) omittedSeeds() string {
+// omittedSeedsCaption explains why the points of a settled sweep differ from the means in its tables.
+func (m Methods) omittedSeedsCaption() string {
 	if m.data.File.Settle == nil {
 		return ""
 	}
 	return "; without the seeds that settling added"
 }
 
-// steps returns the corners of a staircase with a value for each count from 1.
-func steps(curve []float64) (points []plot.Point) {
+// staircase returns the corners of a staircase with a value for each count from 1.
+func staircase(curve []float64) (points []plot.Point) {
 	for i, v := range curve {
 		x, n := float64(i+1), len(points)
 		switch {
@@ -213,12 +213,12 @@ func expectedBest(part *analysis.Conclusion) (points []plot.Point) {
 	return points
 }
 
-// ordered reports whether the compared values are numbers, such as model sizes.
-func (m Methods) ordered() bool {
-	return len(m.data.distinct(m.legend)) > 0 && m.data.Named(m.legend) == 0
+// areNumeric reports whether the compared values are numbers, such as model sizes.
+func (m Methods) areNumeric() bool {
+	return len(m.data.distinctValues(m.legend)) > 0 && m.data.Named(m.legend) == 0
 }
 
-func (m Methods) forProblem() string {
+func (m Methods) problemSuffix() string {
 	if m.Problem == "" {
 		return ""
 	}

@@ -11,20 +11,20 @@ import (
 	"swath/results/plot"
 )
 
-const mostCells = 12 // of a heat map in a direction
+const maxCells = 12 // of a heat map in a direction
 
 // HeatMap shows the mean of the metric for each pair of values of two parameters.
 func (d Data) HeatMap(x, y string) Figure {
-	across, column := d.cells(x)
-	up, row := d.cells(y)
-	h := plot.HeatMap{X: across, Y: up, Label: "mean " + d.Metric, Less: !d.maximised()}
+	across, column := d.heatMapAxis(x)
+	up, row := d.heatMapAxis(y)
+	h := plot.HeatMap{X: across, Y: up, Label: "mean " + d.Metric, Less: !d.isMaximized()}
 	values := make([][][]float64, len(up.Names))
 	for i := range values {
 		values[i] = make([][]float64, len(across.Names))
 		h.Diverged = append(h.Diverged, make([]bool, len(across.Names)))
 	}
 	trials := 0
-	for _, s := range d.means(x, y) {
+	for _, s := range d.groupMeans(x, y) {
 		vx, _ := s.Params.Get(x)
 		vy, _ := s.Params.Get(y)
 		if vx == nil || vy == nil {
@@ -43,16 +43,16 @@ func (d Data) HeatMap(x, y string) Figure {
 		}
 		h.Values = append(h.Values, means)
 	}
-	return Figure{h, fmt.Sprintf("Mean of the %s, by %s and %s; %d trials, darker is better%s%s%s.", d.measured(), x, y, trials, d.lost(), d.cut(), d.basis(x, y))}
+	return Figure{h, fmt.Sprintf("Mean of the %s, by %s and %s; %d trials, darker is better%s%s%s.", d.metricCaption(), x, y, trials, d.divergedCaption(), d.stoppedCaption(), d.meansCaption(x, y))}
 }
 
-// cells returns an axis with a name for each value of a parameter. If it has many numbers, there is a name for
+// heatMapAxis returns an axis with a name for each value of a parameter. If it has many numbers, there is a name for
 // each part of their range. The function returns the index of the cell that a value belongs to.
-func (d Data) cells(name string) (plot.Axis, func(v any) int) {
-	values := d.distinct(name)
+func (d Data) heatMapAxis(name string) (plot.Axis, func(v any) int) {
+	values := d.distinctValues(name)
 	axis, place := d.axis(name)
-	if len(axis.Names) > 0 || len(values) <= mostCells {
-		axis, place = named(name, values)
+	if len(axis.Names) > 0 || len(values) <= maxCells {
+		axis, place = categoricalAxis(name, values)
 		return axis, func(v any) int { return int(place(v)) }
 	}
 	scale := func(x float64) float64 { return x }
@@ -62,13 +62,13 @@ func (d Data) cells(name string) (plot.Axis, func(v any) int) {
 	}
 	low, high := scale(place(values[0])), scale(place(values[len(values)-1]))
 	parts := plot.Axis{Label: name}
-	for i := range mostCells {
-		middle := back(low + (high-low)*(float64(i)+0.5)/mostCells)
+	for i := range maxCells {
+		middle := back(low + (high-low)*(float64(i)+0.5)/maxCells)
 		middle, _ = strconv.ParseFloat(strconv.FormatFloat(middle, 'g', 2, 64), 64) // FormatFloat wrote it
 		parts.Names = append(parts.Names, Short(middle))
 	}
 	return parts, func(v any) int {
-		return min(int((scale(place(v))-low)/(high-low)*mostCells), mostCells-1)
+		return min(int((scale(place(v))-low)/(high-low)*maxCells), maxCells-1)
 	}
 }
 
@@ -77,13 +77,13 @@ func (d Data) Histogram() Figure {
 	var values []float64
 	low, high := math.Inf(1), math.Inf(-1)
 	for i := range d.Rows {
-		if v, ok := d.value(&d.Rows[i]); ok {
+		if v, ok := d.resultOf(&d.Rows[i]); ok {
 			values = append(values, v)
 			low, high = min(low, v), max(high, v)
 		}
 	}
 	f := plot.Figure{X: plot.Axis{Label: d.Metric}, Y: plot.Axis{Label: "trials", Whole: true}}
-	f.X.Log = d.decades(values)
+	f.X.Log = d.needsLogScale(values)
 	scale, back := func(x float64) float64 { return x }, func(x float64) float64 { return x }
 	if f.X.Log {
 		scale, back = math.Log, math.Exp
@@ -116,18 +116,18 @@ func (d Data) Histogram() Figure {
 	if len(values) > 0 {
 		f.Series = []plot.Series{s}
 	}
-	return Figure{f, fmt.Sprintf("Distribution of %s over %d trials%s.", d.Metric, len(values), d.lost())}
+	return Figure{f, fmt.Sprintf("Distribution of %s over %d trials%s.", d.Metric, len(values), d.divergedCaption())}
 }
 
 // Parallel shows each trial as a line through its parameters to its value of the metric. If the page has no
 // room for all parameters, it shows the most important ones.
 func (d Data) Parallel() Figure {
 	names := d.Varying()
-	f := plot.Parallel{Less: !d.maximised()}
-	caption := "Each line is a trial. Its color shows " + d.Metric + ": darker is better" + d.lost() + "."
-	if most := max(1, cmp.Or(d.Page, plot.Column).Axes()-1); len(names) > most {
-		caption += fmt.Sprintf(" The figure has the %d most important of %d parameters.", most, len(names))
-		shown := d.Ranked()[:most]
+	f := plot.Parallel{Less: !d.isMaximized()}
+	caption := "Each line is a trial. Its color shows " + d.Metric + ": darker is better" + d.divergedCaption() + "."
+	if maxAxes := max(1, cmp.Or(d.Page, plot.Column).Axes()-1); len(names) > maxAxes {
+		caption += fmt.Sprintf(" The figure has the %d most important of %d parameters.", maxAxes, len(names))
+		shown := d.Ranked()[:maxAxes]
 		names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(shown, name) })
 	}
 	var places []func(any) float64
@@ -137,7 +137,7 @@ func (d Data) Parallel() Figure {
 	}
 	var values []float64
 	for i := range d.Rows {
-		v, ok := d.value(&d.Rows[i])
+		v, ok := d.resultOf(&d.Rows[i])
 		if !ok {
 			continue
 		}
@@ -152,7 +152,7 @@ func (d Data) Parallel() Figure {
 		f.Lines = append(f.Lines, append(line, v))
 		values = append(values, v)
 	}
-	f.Axes = append(f.Axes, plot.Axis{Label: d.Metric, Log: d.decades(values)})
+	f.Axes = append(f.Axes, plot.Axis{Label: d.Metric, Log: d.needsLogScale(values)})
 	return Figure{f, caption}
 }
 
@@ -165,7 +165,7 @@ func (d Data) Importance() Figure {
 		bars.Intervals = append(bars.Intervals, [2]float64{p.Low, p.High})
 	}
 	caption := "Each parameter's " + list.Describe(d.File.Objective.Name) + "."
-	for _, effect := range d.answer().Told() {
+	for _, effect := range d.conclusion().Told() {
 		caption += " " + effect + "."
 	}
 	return Figure{bars, caption}

@@ -18,45 +18,45 @@ import (
 func (d Data) Scatter(x, by string) Figure {
 	axis, place := d.axis(x)
 	f := plot.Figure{X: axis, Y: plot.Axis{Label: d.Metric}, Legend: by}
-	groups := []setting{{}}
+	groups := []trialGroup{{}}
 	if by != "" {
-		groups = d.settings([]string{by})
+		groups = d.sortedGroups([]string{by})
 	}
-	if by == "" || len(groups) > few {
-		groups, f.Legend = d.settings(nil), ""
+	if by == "" || len(groups) > maxDistinguishable {
+		groups, f.Legend = d.sortedGroups(nil), ""
 	}
 	discrete := len(axis.Names) > 0 || len(axis.Marks) > 0
-	repeated, answer := false, d.answer()
+	repeated, answer := false, d.conclusion()
 	var joined []*analysis.Configuration // whose means a line joins
 	if discrete {
-		joined = d.means(slices.DeleteFunc([]string{x, f.Legend}, func(name string) bool { return name == "" })...)
+		joined = d.groupMeans(slices.DeleteFunc([]string{x, f.Legend}, func(name string) bool { return name == "" })...)
 	}
 	var values []float64
 	for i, group := range groups {
 		hue, style := i+1, i
 		if len(groups) > 1 {
-			_, f.Ordered = number(group.values[0])
+			_, f.Ordered = asNumber(group.values[0])
 		}
 		dots, means := plot.Series{Hue: hue, Style: style}, plot.Series{Hue: hue, Style: style, Line: true}
 		rings, crosses := plot.Series{Hue: hue, Style: style, Mark: plot.Ring}, plot.Series{Hue: hue, Mark: plot.Cross}
-		aside := 0.0 // groups stand side by side above a name
+		offset := 0.0 // groups stand side by side above a name
 		if len(axis.Names) > 0 {
-			aside = 0.6 * ((float64(i)+0.5)/float64(len(groups)) - 0.5)
+			offset = 0.6 * ((float64(i)+0.5)/float64(len(groups)) - 0.5)
 		}
 		for _, r := range group.rows {
-			y, ok := d.value(r)
+			y, ok := d.resultOf(r)
 			v, has := r.Params.Get(x)
 			if !has {
 				continue
 			}
-			at := place(v) + aside
-			if reached, is := d.reported(r); is && d.diverged(r) {
+			at := place(v) + offset
+			if reached, is := d.reportedValue(r); is && d.hasDiverged(r) {
 				crosses.Points = append(crosses.Points, plot.Point{X: at, Y: reached})
 			}
 			if !ok {
 				continue
 			}
-			if d.early(r) || answer.Unpromoted(r) {
+			if d.isStoppedEarly(r) || answer.Unpromoted(r) {
 				rings.Points, values = append(rings.Points, plot.Point{X: at, Y: y}), append(values, y)
 				continue
 			}
@@ -75,8 +75,8 @@ func (d Data) Scatter(x, by string) Figure {
 			if s.Count == 0 || isOtherGroup {
 				continue
 			}
-			at := place(v) + aside
-			mean, low, high, ok := d.Spread.of(s)
+			at := place(v) + offset
+			mean, low, high, ok := d.Spread.bandOfGroup(s)
 			means.Points = append(means.Points, plot.Point{X: at, Y: mean})
 			if ok {
 				means.Spread = append(means.Spread, plot.Span{X: at, Low: low, High: high})
@@ -100,14 +100,14 @@ func (d Data) Scatter(x, by string) Figure {
 		}
 		f.Series = append(append(f.Series, dots), marked...)
 	}
-	f.Y.Log = d.decades(values)
-	caption := fmt.Sprintf("The %s against %s; a dot for each trial", d.measured(), x)
+	f.Y.Log = d.needsLogScale(values)
+	caption := fmt.Sprintf("The %s against %s; a dot for each trial", d.metricCaption(), x)
 	if discrete && repeated && len(axis.Names) == 0 {
-		caption += ", lines join the " + d.Spread.centre() + "s"
+		caption += ", lines join the " + d.Spread.centerName() + "s"
 	}
-	caption += d.counted("; ring: stopped early, at its last step (%s)", d.early)
-	caption += d.counted("; ring: not promoted to the largest budget (%s)", func(r *results.Row) bool { return r.State == sweeps.TrialFinished && answer.Unpromoted(r) })
-	caption += d.counted("; cross: diverged (%s)", d.diverged)
+	caption += d.countCaption("; ring: stopped early, at its last step (%s)", d.isStoppedEarly)
+	caption += d.countCaption("; ring: not promoted to the largest budget (%s)", func(r *results.Row) bool { return r.State == sweeps.TrialFinished && answer.Unpromoted(r) })
+	caption += d.countCaption("; cross: diverged (%s)", d.hasDiverged)
 	if d.addBaseline(&f) {
 		caption += "; dashed line: baseline"
 	}
@@ -120,7 +120,7 @@ func (d Data) Dots(x string) (f plot.Figure, lacking int) {
 	whole, all := d, len(d.Rows)
 	d.Rows = slices.DeleteFunc(slices.Clone(d.Rows), func(r results.Row) bool {
 		_, has := r.Params.Get(x) // null is a value
-		_, ok := d.reported(&r)
+		_, ok := d.reportedValue(&r)
 		return !has || !ok || r.Diverged(d.Metric)
 	})
 	axis, place := d.axis(x)
@@ -132,16 +132,16 @@ func (d Data) Dots(x string) (f plot.Figure, lacking int) {
 	var values []float64
 	for i := range d.Rows {
 		at, _ := d.Rows[i].Params.Get(x)
-		y, _ := d.reported(&d.Rows[i])
+		y, _ := d.reportedValue(&d.Rows[i])
 		f.Series[0].Points, values = append(f.Series[0].Points, plot.Point{X: place(at), Y: y}), append(values, y)
 	}
-	f.Y.Log = d.decades(values)
+	f.Y.Log = d.needsLogScale(values)
 	whole.addBaseline(&f)
 	return f, all - len(d.Rows)
 }
 
-// measured names the metric's value in a caption.
-func (d Data) measured() string {
+// metricCaption names the metric's value in a caption.
+func (d Data) metricCaption() string {
 	switch {
 	case results.GoalsOf(d.File)[d.Metric] != "":
 		if rule := analysis.RuleOf(d.File, d.Metric); strings.HasPrefix(rule, "mean") {

@@ -13,8 +13,8 @@ import (
 // "Export as CSV" on a W&B line chart writes the x axis, and then a column "RUN - METRIC" for each curve. Each curve may also have
 // columns with the suffixes __MIN and __MAX, for its shaded band.
 
-// cutCurve splits the name of a chart's column.
-func cutCurve(name string) (run, metric string, ok bool) {
+// splitChartColumn splits the name of a chart's column.
+func splitChartColumn(name string) (run, metric string, ok bool) {
 	at := strings.LastIndex(name, " - ")
 	if at < 0 {
 		return "", "", false
@@ -22,26 +22,26 @@ func cutCurve(name string) (run, metric string, ok bool) {
 	return name[:at], name[at+len(" - "):], true
 }
 
-func isBand(name string) bool {
+func isBandColumn(name string) bool {
 	return strings.HasSuffix(name, "__MIN") || strings.HasSuffix(name, "__MAX")
 }
 
 // isChart reports whether the table is the export of a W&B line chart.
 func (t *table) isChart() bool {
 	x, curves := strings.ToLower(t.names[0]), t.names[1:]
-	return len(curves) > 0 && !slices.ContainsFunc(curves, func(name string) bool { _, _, ok := cutCurve(name); return !ok }) &&
-		(slices.ContainsFunc(curves, isBand) || strings.HasSuffix(x, "step") || strings.HasSuffix(x, "epoch"))
+	return len(curves) > 0 && !slices.ContainsFunc(curves, func(name string) bool { _, _, ok := splitChartColumn(name); return !ok }) &&
+		(slices.ContainsFunc(curves, isBandColumn) || strings.HasSuffix(x, "step") || strings.HasSuffix(x, "epoch"))
 }
 
 // fromChart converts a chart to one run per name. The file has no hyperparameters, so the name becomes the parameter "run".
 func (t *table) fromChart() (*table, error) {
-	stepped := !t.any(0, func(cell any) bool { x, ok := number(cell); return !ok || x != math.Trunc(x) })
+	stepped := !t.anyCell(0, func(cell any) bool { x, ok := asNumber(cell); return !ok || x != math.Trunc(x) })
 	var runs []map[string]any
 	var curves []map[string][]sweeps.Point
 	rowOf := map[string]int{}
 	for column := 1; column < len(t.names); column++ {
-		run, metric, _ := cutCurve(t.names[column])
-		if isBand(metric) || strings.HasPrefix(metric, "_") {
+		run, metric, _ := splitChartColumn(t.names[column])
+		if isBandColumn(metric) || strings.HasPrefix(metric, "_") {
 			continue
 		}
 		at, known := rowOf[run]
@@ -50,11 +50,11 @@ func (t *table) fromChart() (*table, error) {
 			runs, curves = append(runs, map[string]any{"params.run": run}), append(curves, map[string][]sweeps.Point{})
 		}
 		for _, row := range t.rows {
-			value, ok := number(row[column])
+			value, ok := asNumber(row[column])
 			if !ok {
 				continue
 			}
-			step, _ := number(row[0])
+			step, _ := asNumber(row[0])
 			if !stepped {
 				step = float64(len(curves[at][metric]))
 			}
@@ -62,7 +62,7 @@ func (t *table) fromChart() (*table, error) {
 			runs[at]["metrics."+metric] = row[column]
 		}
 	}
-	out, err := withCurves(runs, curves)
+	out, err := tableWithCurves(runs, curves)
 	if err != nil {
 		return nil, err
 	}
@@ -79,10 +79,12 @@ func (t *table) fromChart() (*table, error) {
 func (t *table) checkNotCurve() error {
 	isCurve := slices.Equal(t.names, []string{"Wall time", "Step", "Value"})
 	if step := slices.Index(t.names, "_step"); step >= 0 && len(t.rows) > 2 && t.rows[0][step] == any(int64(0)) {
-		isCurve = !slices.ContainsFunc(t.names, func(name string) bool { return spelled(name) == "name" || marked(name).role == param })
+		isCurve = !slices.ContainsFunc(t.names, func(name string) bool {
+			return normalizeName(name) == "name" || classifyByPrefix(name).role == roleParam
+		})
 		for i, row := range t.rows[1:] {
-			before, _ := number(t.rows[i][step])
-			now, _ := number(row[step])
+			before, _ := asNumber(t.rows[i][step])
+			now, _ := asNumber(row[step])
 			isCurve = isCurve && now > before
 		}
 	}

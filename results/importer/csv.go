@@ -13,14 +13,14 @@ import (
 // fromCSV reads a CSV file. metrics are the columns that the user named with --metric.
 func fromCSV(text string, metrics []string) (*table, error) {
 	numeric := func(name string) bool {
-		r := marked(name).role
-		return r == metric || r == best || slices.ContainsFunc(metrics, func(m string) bool { return spelled(m) == spelled(name) || strings.HasSuffix(m, "="+name) })
+		r := classifyByPrefix(name).role
+		return r == roleMetric || r == roleBest || slices.ContainsFunc(metrics, func(m string) bool { return normalizeName(m) == normalizeName(name) || strings.HasSuffix(m, "="+name) })
 	}
 	cells, err := csvtable.Read(text, csvtable.Options{Numeric: numeric, MaxRows: sweeps.MaxImported})
 	var rows csvtable.TooManyRowsError
 	switch {
 	case errors.As(err, &rows):
-		return nil, tooMany(int64(rows))
+		return nil, checkRunCount(int64(rows))
 	case err != nil:
 		return nil, err
 	case len(cells.Rows) == 0:
@@ -33,20 +33,20 @@ func fromCSV(text string, metrics []string) (*table, error) {
 	for _, row := range cells.Rows {
 		values := make([]any, len(row))
 		for i, cell := range row {
-			values[i] = typed(cell)
+			values[i] = parseCell(cell)
 		}
 		t.rows = append(t.rows, values)
 	}
 	if t.isChart() {
 		return t.fromChart()
 	}
-	return t.unfold()
+	return t.expandDictColumns()
 }
 
-// unfold splits the columns config and summary if their cells are Python dicts. W&B's manual shows how to write
+// expandDictColumns splits the columns config and summary if their cells are Python dicts. W&B's manual shows how to write
 // such tables.
-func (t *table) unfold() (*table, error) {
-	folded := func(name string) bool { return spelled(name) == "config" || spelled(name) == "summary" }
+func (t *table) expandDictColumns() (*table, error) {
+	folded := func(name string) bool { return normalizeName(name) == "config" || normalizeName(name) == "summary" }
 	runs, some := make([]map[string]any, len(t.rows)), false
 	for i, row := range t.rows {
 		runs[i] = map[string]any{}
@@ -56,12 +56,12 @@ func (t *table) unfold() (*table, error) {
 				runs[i][t.names[j]] = cell
 				continue
 			}
-			value, err := pythonValue(text)
+			value, err := parsePythonValue(text)
 			if err == nil {
-				err = flatten(spelled(t.names[j]), value, runs[i])
+				err = flatten(normalizeName(t.names[j]), value, runs[i])
 			}
 			if err != nil {
-				return nil, fmt.Errorf("%s, column %s: %w", t.where(i), t.names[j], err)
+				return nil, fmt.Errorf("%s, column %s: %w", t.rowLocation(i), t.names[j], err)
 			}
 			some = true
 		}

@@ -14,45 +14,45 @@ import (
 	"swath/sweeps"
 )
 
-var errNoFolder = errors.New("the directory was not written by MLflow (mlruns), W&B (wandb) or swath's export\nhint: import a CSV, JSON or Parquet file instead")
+var errUnknownDirectory = errors.New("the directory was not written by MLflow (mlruns), W&B (wandb) or swath's export\nhint: import a CSV, JSON or Parquet file instead")
 
-// fromFolder reads the directories in which tools keep runs.
-func fromFolder(dir string) (*table, error) {
-	for _, ending := range []string{".parquet", ".csv"} {
-		if t, err := fromExport(dir, ending); !errors.Is(err, fs.ErrNotExist) {
+// fromDirectory reads the directories in which tools keep runs.
+func fromDirectory(dir string) (*table, error) {
+	for _, extension := range []string{".parquet", ".csv"} {
+		if t, err := fromExport(dir, extension); !errors.Is(err, fs.ErrNotExist) {
 			return t, err
 		}
 	}
-	for _, where := range []string{"run-*.wandb", "*/run-*.wandb", "wandb/*/run-*.wandb"} {
-		if files, _ := filepath.Glob(filepath.Join(dir, where)); len(files) > 0 { // Glob fails only for malformed patterns
+	for _, pattern := range []string{"run-*.wandb", "*/run-*.wandb", "wandb/*/run-*.wandb"} {
+		if files, _ := filepath.Glob(filepath.Join(dir, pattern)); len(files) > 0 { // Glob fails only for malformed patterns
 			return fromWandb(slices.DeleteFunc(files, func(f string) bool { return filepath.Base(filepath.Dir(f)) == "latest-run" }))
 		}
 	}
-	for _, where := range []string{"*/meta.yaml", "*/*/meta.yaml", "mlruns/*/*/meta.yaml"} {
-		files, _ := filepath.Glob(filepath.Join(dir, where))
-		files = slices.DeleteFunc(files, func(f string) bool { return metaOf(f)["run_id"] == "" })
+	for _, pattern := range []string{"*/meta.yaml", "*/*/meta.yaml", "mlruns/*/*/meta.yaml"} {
+		files, _ := filepath.Glob(filepath.Join(dir, pattern))
+		files = slices.DeleteFunc(files, func(f string) bool { return readMLflowMeta(f)["run_id"] == "" })
 		if len(files) > 0 {
 			return fromMLflow(files)
 		}
 	}
-	return nil, errNoFolder
+	return nil, errUnknownDirectory
 }
 
 // fromExport reads what `swath export` wrote: the trials, and their points.
-func fromExport(dir, ending string) (*table, error) {
-	t, err := read(filepath.Join(dir, "trials"+ending), nil)
+func fromExport(dir, extension string) (*table, error) {
+	t, err := readTable(filepath.Join(dir, "trials"+extension), nil)
 	if err != nil {
 		return nil, err
 	}
 	if t.rules, err = readRules(dir); err != nil {
 		return nil, err
 	}
-	series, err := read(filepath.Join(dir, "series"+ending), nil)
+	series, err := readTable(filepath.Join(dir, "series"+extension), nil)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errNoRuns) {
 		return t, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("series%s: %w", ending, err)
+		return nil, fmt.Errorf("series%s: %w", extension, err)
 	}
 	trials, at := map[any]int{}, slices.Index(t.names, "index")
 	for i, row := range t.rows {
@@ -62,7 +62,7 @@ func fromExport(dir, ending string) (*table, error) {
 	for i, name := range []string{"index", "metric", "step", "value", "time"} {
 		places[i] = slices.Index(series.names, name)
 		if places[i] < 0 {
-			return nil, fmt.Errorf("series%s has no column %s", ending, name)
+			return nil, fmt.Errorf("series%s has no column %s", extension, name)
 		}
 	}
 	t.curves, t.exported = make([]map[string][]sweeps.Point, len(t.rows)), true
@@ -71,9 +71,9 @@ func fromExport(dir, ending string) (*table, error) {
 		if !known {
 			continue
 		}
-		step, _ := number(row[places[2]])
-		value, _ := number(row[places[3]])
-		at, _ := timeOf(row[places[4]])
+		step, _ := asNumber(row[places[2]])
+		value, _ := asNumber(row[places[3]])
+		at, _ := parseTime(row[places[4]])
 		t.addPoint(i, sweeps.Point{Metric: textOf(row[places[1]]), Step: int64(step), Value: value, Time: at})
 	}
 	return t, nil
@@ -99,7 +99,7 @@ func fromMLflow(files []string) (*table, error) {
 	if len(counts) > 1 {
 		var list []string
 		for dir, n := range counts {
-			list = append(list, fmt.Sprintf("%s (%s, %d runs)", dir, metaOf(filepath.Join(dir, "meta.yaml"))["name"], n))
+			list = append(list, fmt.Sprintf("%s (%s, %d runs)", dir, readMLflowMeta(filepath.Join(dir, "meta.yaml"))["name"], n))
 		}
 		slices.Sort(list)
 		return nil, fmt.Errorf("the directory has several experiments\nhint: import one of %s", strings.Join(list, ", "))
@@ -107,15 +107,15 @@ func fromMLflow(files []string) (*table, error) {
 	var runs []map[string]any
 	var curves []map[string][]sweeps.Point
 	for _, file := range files {
-		meta := metaOf(file)
+		meta := readMLflowMeta(file)
 		if meta["lifecycle_stage"] == "deleted" {
 			continue
 		}
-		run := map[string]any{"status": mlflowStates[meta["status"]], "start_time": typed(meta["start_time"]), "end_time": typed(meta["end_time"])}
+		run := map[string]any{"status": mlflowStates[meta["status"]], "start_time": parseCell(meta["start_time"]), "end_time": parseCell(meta["end_time"])}
 		dir, points := filepath.Dir(file), map[string][]sweeps.Point{}
 		err := errors.Join(
 			eachFile(filepath.Join(dir, "params"), func(name, text string) error {
-				run["params."+name] = typed(strings.TrimRight(text, "\n"))
+				run["params."+name] = parseCell(strings.TrimRight(text, "\n"))
 				return nil
 			}),
 			eachFile(filepath.Join(dir, "metrics"), func(name, text string) error {
@@ -124,8 +124,8 @@ func fromMLflow(files []string) (*table, error) {
 					if len(words) < 2 {
 						return fmt.Errorf("line %d of the metric %s has no time and value: %q", i+1, name, line)
 					}
-					value, _ := number(words[1])
-					at, _ := timeOf(typed(words[0]))
+					value, _ := asNumber(words[1])
+					at, _ := parseTime(parseCell(words[0]))
 					step := int64(0) // old versions of MLflow write none
 					if len(words) > 2 {
 						step, _ = strconv.ParseInt(words[2], 10, 64) // the name and the digest of a dataset may follow
@@ -140,11 +140,11 @@ func fromMLflow(files []string) (*table, error) {
 		}
 		runs, curves = append(runs, run), append(curves, points)
 	}
-	return withCurves(runs, curves)
+	return tableWithCurves(runs, curves)
 }
 
-// withCurves makes a table of runs and the points of their metrics.
-func withCurves(runs []map[string]any, curves []map[string][]sweeps.Point) (*table, error) {
+// tableWithCurves makes a table of runs and the points of their metrics.
+func tableWithCurves(runs []map[string]any, curves []map[string][]sweeps.Point) (*table, error) {
 	if len(runs) == 0 {
 		return nil, errNoRuns
 	}
@@ -153,8 +153,8 @@ func withCurves(runs []map[string]any, curves []map[string][]sweeps.Point) (*tab
 	return t, nil
 }
 
-// metaOf reads the names and values in a file meta.yaml of MLflow. Each line has one.
-func metaOf(file string) map[string]string {
+// readMLflowMeta reads the names and values in a file meta.yaml of MLflow. Each line has one.
+func readMLflowMeta(file string) map[string]string {
 	source, err := os.ReadFile(file)
 	if err != nil {
 		return nil

@@ -14,8 +14,8 @@ import (
 	"swath/internal/testutil"
 )
 
-// folder writes files and returns their directory.
-func folder(t *testing.T, files map[string]string) string {
+// writeDir writes files and returns their directory.
+func writeDir(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "t")
 	for name, text := range files {
@@ -31,7 +31,7 @@ func folder(t *testing.T, files map[string]string) string {
 }
 
 // Tools write their directories here. Each needs a Python that has the tool, which the variable names; .ci/run makes them.
-func TestFoldersOfTools(t *testing.T) {
+func TestDirectoriesOfTools(t *testing.T) {
 	testutil.E2E(t)
 	t.Parallel()
 	for tool, variable := range map[string]string{"mlflow": "SWATH_MLFLOW", "wandb": "SWATH_WANDB"} {
@@ -52,14 +52,14 @@ func TestFoldersOfTools(t *testing.T) {
 finished {"lr":0.1,"model/name":"vit"} loss[0]=1.1 loss[1]=0.6 val/acc[0]=0.9 val/acc[1]=0.9
 finished {"lr":0.01,"model/name":"vit"} loss[0]=1.01 loss[1]=0.51 val/acc[0]=0.99 val/acc[1]=0.99
 `
-			if got := importedFile(t, Options{Metrics: []string{"loss"}}, dir); got != want {
+			if got := importFile(t, Options{Metrics: []string{"loss"}}, dir); got != want {
 				t.Errorf("the directory is\n%s, want\n%s", got, want)
 			}
 		})
 	}
 }
 
-func TestFolders(t *testing.T) {
+func TestDirectories(t *testing.T) {
 	t.Parallel()
 	run := func(id, status, lr string) map[string]string {
 		return map[string]string{
@@ -95,10 +95,10 @@ func TestFolders(t *testing.T) {
 		{"of an export", export, "t: minimize loss\nfinished {\"loss\":\"hinge\",\"lr\":0.5} loss[1]=0.25 loss[2]=1\nfailed {\"loss\":\"mse\",\"lr\":1}\n"},
 		{"of the trials of an export", map[string]string{"trials.csv": export["trials.csv"]},
 			"t: minimize loss\nfinished {\"loss\":\"hinge\",\"lr\":0.5} loss[0]=0.25 loss[0]=1\nfailed {\"loss\":\"mse\",\"lr\":1}\n"},
-		{"of anything", map[string]string{"notes.txt": "x"}, "invalid: t: " + errNoFolder.Error()},
+		{"of anything", map[string]string{"notes.txt": "x"}, "invalid: t: " + errUnknownDirectory.Error()},
 	} {
-		dir := folder(t, c.files)
-		if got := strings.ReplaceAll(importedFile(t, Options{}, dir), dir, "t"); got != c.want {
+		dir := writeDir(t, c.files)
+		if got := strings.ReplaceAll(importFile(t, Options{}, dir), dir, "t"); got != c.want {
 			t.Errorf("the directory %s is\n%s, want\n%s", c.name, got, c.want)
 		}
 	}
@@ -145,7 +145,7 @@ func TestParquet(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := "t: minimize loss\nfinished {\"act\":\"relu\",\"wide\":true}\nfinished {\"act\":\"3\",\"lr\":0.5,\"wide\":true} loss[0]=1.5\n"
-	if got := importedFile(t, Options{}, path); got != want {
+	if got := importFile(t, Options{}, path); got != want {
 		t.Errorf("it is\n%s, want\n%s", got, want)
 	}
 }

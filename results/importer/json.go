@@ -16,7 +16,7 @@ import (
 // fromJSON reads a list of runs: one array, an object in each line, or columns as pandas writes them. Members
 // of a run's groups, such as config and summary, become columns such as config.lr.
 func fromJSON(text string) (*table, error) {
-	d := json.NewDecoder(strings.NewReader(bareNumbers(text)))
+	d := json.NewDecoder(strings.NewReader(quoteNonFiniteNumbers(text)))
 	d.UseNumber()
 	var list []any
 	for {
@@ -35,9 +35,9 @@ func fromJSON(text string) (*table, error) {
 		list = append(list, v)
 	}
 	if len(list) == 1 {
-		list = listOf(list[0])
+		list = findRuns(list[0])
 	}
-	if err := tooMany(int64(len(list))); err != nil {
+	if err := checkRunCount(int64(len(list))); err != nil {
 		return nil, err
 	}
 	runs := make([]map[string]any, len(list))
@@ -59,8 +59,8 @@ func fromJSON(text string) (*table, error) {
 	return tableOf(runs), nil
 }
 
-// bareNumbers quotes NaN and infinities. Python's json writes them without quotes, but JSON has no such numbers.
-func bareNumbers(text string) string {
+// quoteNonFiniteNumbers quotes NaN and infinities. Python's json writes them without quotes, but JSON has no such numbers.
+func quoteNonFiniteNumbers(text string) string {
 	if !strings.Contains(text, "NaN") && !strings.Contains(text, "Infinity") {
 		return text
 	}
@@ -71,7 +71,7 @@ func bareNumbers(text string) string {
 		if quote >= 0 {
 			outside = rest[:quote]
 		}
-		b.WriteString(quoteBare.Replace(outside))
+		b.WriteString(nonFiniteQuoter.Replace(outside))
 		rest = rest[len(outside):]
 		if rest == "" {
 			break
@@ -90,10 +90,10 @@ func bareNumbers(text string) string {
 	return b.String()
 }
 
-var quoteBare = strings.NewReplacer("NaN", `"NaN"`, "-Infinity", `"-Infinity"`, "Infinity", `"Infinity"`)
+var nonFiniteQuoter = strings.NewReplacer("NaN", `"NaN"`, "-Infinity", `"-Infinity"`, "Infinity", `"Infinity"`)
 
-// listOf finds the runs in a document.
-func listOf(v any) []any {
+// findRuns finds the runs in a document.
+func findRuns(v any) []any {
 	whole, ok := v.(map[string]any)
 	if !ok {
 		list, _ := v.([]any)
@@ -143,12 +143,12 @@ func flatten(name string, v any, cells map[string]any) error {
 		}
 		return nil
 	case []any:
-		if pairs := keyed(v); pairs != nil {
+		if pairs := keyValuePairsToMap(v); pairs != nil {
 			return flatten(name, pairs, cells)
 		}
 	case string:
 		if strings.HasPrefix(name, "data.params.") { // MLflow keeps parameters as texts
-			cells[name] = typed(v)
+			cells[name] = parseCell(v)
 			return nil
 		}
 	}
@@ -160,9 +160,9 @@ func flatten(name string, v any, cells map[string]any) error {
 	return nil
 }
 
-// keyed converts a list of {"key": …, "value": …} to a group, and returns nil for other lists. MLflow's server
+// keyValuePairsToMap converts a list of {"key": …, "value": …} to a group, and returns nil for other lists. MLflow's server
 // writes parameters and metrics as such lists.
-func keyed(list []any) map[string]any {
+func keyValuePairsToMap(list []any) map[string]any {
 	var group map[string]any
 	for _, v := range list {
 		pair, _ := v.(map[string]any)

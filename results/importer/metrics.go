@@ -16,9 +16,9 @@ func (t *table) isMetric(c column) bool {
 	var values []float64
 	texts := 0
 	for _, row := range t.rows {
-		if x, is := number(row[c.at]); is {
+		if x, is := asNumber(row[c.index]); is {
 			values = append(values, x)
-		} else if row[c.at] != nil {
+		} else if row[c.index] != nil {
 			texts++
 		}
 	}
@@ -29,25 +29,25 @@ func (t *table) isMetric(c column) bool {
 	slices.Sort(values)
 	values = slices.Compact(values)
 	repeats := 2*len(values) <= count
-	chosen := !slices.ContainsFunc(values, func(x float64) bool { return !isRound(x) })
-	whole := !slices.ContainsFunc(values, func(x float64) bool { return x != math.Trunc(x) })
-	switch sweeps.EvidenceOfMetric(t.names[c.at]) {
+	allRound := !slices.ContainsFunc(values, func(x float64) bool { return !isRound(x) })
+	allIntegers := !slices.ContainsFunc(values, func(x float64) bool { return x != math.Trunc(x) })
+	switch sweeps.EvidenceOfMetric(t.names[c.index]) {
 	case sweeps.NamesMetric:
 		return true
 	case sweeps.NamesQuantity: // precision may be 16 or 32, and cost 0.1, 1 or 10
-		return !chosen || (!repeats && !whole)
+		return !allRound || (!repeats && !allIntegers)
 	case sweeps.NamesSplit:
-		return !chosen && !repeats && !whole
+		return !allRound && !repeats && !allIntegers
 	}
 	// A logger counts the epoch, if another column has their number.
-	return spelled(c.name) == "epoch" && slices.ContainsFunc(t.names, func(name string) bool { return strings.HasSuffix(spelled(name), "epochs") })
+	return normalizeName(c.name) == "epoch" && slices.ContainsFunc(t.names, func(name string) bool { return strings.HasSuffix(normalizeName(name), "epochs") })
 }
 
 // isGroupedWithMetrics reports whether a numeric column has the prefix of a metric, as train/grad_norm has that of train/loss.
 func (t *table) isGroupedWithMetrics(c column, all []column) bool {
 	group, _, isGrouped := strings.Cut(c.name, "/")
-	inGroup := func(other column) bool { return other.role == metric && strings.HasPrefix(other.name, group+"/") }
-	return isGrouped && slices.ContainsFunc(all, inGroup) && t.any(c.at, isNumber)
+	inGroup := func(other column) bool { return other.role == roleMetric && strings.HasPrefix(other.name, group+"/") }
+	return isGrouped && slices.ContainsFunc(all, inGroup) && t.anyCell(c.index, isNumber)
 }
 
 // isRound reports whether a user would choose a number: it has one significant digit, or is a power of two.
@@ -57,11 +57,11 @@ func isRound(x float64) bool {
 	return rounded == x || fraction == 0.5
 }
 
-// example returns the name of the column that is most likely the objective.
-func (t *table) example(columns []column) string {
+// likelyObjective returns the name of the column that is most likely the objective.
+func (t *table) likelyObjective(columns []column) string {
 	var names []string
 	for _, c := range columns {
-		if c.role == unknown && t.any(c.at, isNumber) && sweeps.EvidenceOfMetric(c.name) >= sweeps.NamesQuantity {
+		if c.role == roleUnknown && t.anyCell(c.index, isNumber) && sweeps.EvidenceOfMetric(c.name) >= sweeps.NamesQuantity {
 			names = append(names, c.name)
 		}
 	}
@@ -71,11 +71,11 @@ func (t *table) example(columns []column) string {
 	return sweeps.Quoted(cmp.Or(sweeps.LikelyObjective(names).Name, names[0]))
 }
 
-// listed joins the names of columns for a message. A table may have hundreds.
-func listed(names []string) string {
-	const most = 30
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+// joinFirstNames joins the names of columns for a message. A table may have hundreds.
+func joinFirstNames(names []string) string {
+	const maxNames = 30
+	if len(names) > maxNames {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), len(names)-maxNames)
 	}
 	return strings.Join(names, ", ")
 }

@@ -27,11 +27,11 @@ func TestMetricsAreToldFromHyperparameters(t *testing.T) {
 		{ray, Options{Metrics: []string{"loss"}}, `finished {"lr":0.1,"model.width":64} accuracy[5]=0.91 loss[5]=0.31` + "\n"},
 		{ray, Options{}, `finished {"lr":0.1,"model.width":64} accuracy[5]=0.91 loss[5]=0.31` + "\n"},
 	} {
-		if got := imported(t, c.o, "t", c.text); !strings.Contains(got, c.want) {
+		if got := importText(t, c.o, "t", c.text); !strings.Contains(got, c.want) {
 			t.Errorf("%v: got\n%s\nwant\n%s", c.o, got, c.want)
 		}
 	}
-	if got := listed(make([]string, 500)); !strings.HasSuffix(got, " and 470 more") {
+	if got := joinFirstNames(make([]string, 500)); !strings.HasSuffix(got, " and 470 more") {
 		t.Errorf("a long list is %q", got)
 	}
 }

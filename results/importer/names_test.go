@@ -25,7 +25,7 @@ func TestRunNamesAreNoParameter(t *testing.T) {
 		{"model_name", table("model_name,lr", 4, withRate), true},
 		{"prompt", table("prompt,shots", 30, func(i int) string { return fmt.Sprintf("text-%d,%d", i, i%2) }), true},
 	} {
-		if got := imported(t, Options{Metrics: []string{"loss"}}, "runs.csv", c.text); strings.Contains(got, `"`+c.column+`":`) != c.isParameter {
+		if got := importText(t, Options{Metrics: []string{"loss"}}, "runs.csv", c.text); strings.Contains(got, `"`+c.column+`":`) != c.isParameter {
 			t.Errorf("%s must be a parameter: %t\n%s", c.column, c.isParameter, got)
 		}
 	}

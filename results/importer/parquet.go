@@ -19,7 +19,7 @@ func fromParquet(source []byte) (*table, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read Parquet: %w", err)
 	}
-	if err := tooMany(file.NumRows()); err != nil {
+	if err := checkRunCount(file.NumRows()); err != nil {
 		return nil, err
 	}
 	t, place := &table{}, map[int]int{} // from a column's index in the file to its index in the table
@@ -46,7 +46,7 @@ func fromParquet(source []byte) (*table, error) {
 			cells := make([]any, len(t.names))
 			for _, v := range row {
 				if at, wanted := place[v.Column()]; wanted && !v.IsNull() {
-					cells[at] = ofParquet(v, units[v.Column()], t.names[at])
+					cells[at] = parquetCell(v, units[v.Column()], t.names[at])
 				}
 			}
 			t.rows = append(t.rows, cells)
@@ -64,8 +64,8 @@ func fromParquet(source []byte) (*table, error) {
 	return t, nil
 }
 
-// ofParquet converts a value to a type that tables have. unit is the unit of a column of times, and 0 for others.
-func ofParquet(v parquet.Value, unit time.Duration, column string) any {
+// parquetCell converts a value to a type that tables have. unit is the unit of a column of times, and 0 for others.
+func parquetCell(v parquet.Value, unit time.Duration, column string) any {
 	switch v.Kind() {
 	case parquet.Boolean:
 		return v.Boolean()
@@ -88,7 +88,7 @@ func ofParquet(v parquet.Value, unit time.Duration, column string) any {
 	case parquet.ByteArray, parquet.FixedLenByteArray:
 		text := string(v.ByteArray())
 		if strings.HasPrefix(column, "params.") { // MLflow keeps parameters as texts
-			return typed(text)
+			return parseCell(text)
 		}
 		return strings.ToValidUTF8(text, "\uFFFD")
 	}

@@ -10,12 +10,12 @@ import (
 	"unicode/utf16"
 )
 
-// pythonValue parses a dict as Python prints it, or JSON, which is nearly the same. The values have the types
+// parsePythonValue parses a dict as Python prints it, or JSON, which is nearly the same. The values have the types
 // that encoding/json returns.
-func pythonValue(text string) (any, error) {
+func parsePythonValue(text string) (any, error) {
 	p := &pythonReader{rest: text}
-	v, err := p.value(0)
-	if err == nil && p.skip() != "" {
+	v, err := p.parseValue(0)
+	if err == nil && p.skipSpace() != "" {
 		err = errors.New("text follows the value")
 	}
 	if err != nil {
@@ -26,48 +26,48 @@ func pythonValue(text string) (any, error) {
 
 type pythonReader struct{ rest string }
 
-// skip skips white space, and returns the rest of the text.
-func (p *pythonReader) skip() string {
+// skipSpace skips white space, and returns the rest of the text.
+func (p *pythonReader) skipSpace() string {
 	p.rest = strings.TrimLeft(p.rest, " \t\r\n")
 	return p.rest
 }
 
-// eat consumes the next character, after white space, if it is c.
-func (p *pythonReader) eat(c byte) bool {
-	if rest := p.skip(); rest != "" && rest[0] == c {
+// consume consumes the next character, after white space, if it is c.
+func (p *pythonReader) consume(c byte) bool {
+	if rest := p.skipSpace(); rest != "" && rest[0] == c {
 		p.rest = rest[1:]
 		return true
 	}
 	return false
 }
 
-// mostNested limits the depth of nested values.
-const mostNested = 100
+// maxDepth limits the depth of nested values.
+const maxDepth = 100
 
-func (p *pythonReader) value(depth int) (any, error) {
-	rest := p.skip()
+func (p *pythonReader) parseValue(depth int) (any, error) {
+	rest := p.skipSpace()
 	if rest == "" {
 		return nil, errors.New("it ends early")
 	}
-	if depth > mostNested {
+	if depth > maxDepth {
 		return nil, errors.New("it is nested too deeply")
 	}
 	switch rest[0] {
 	case '{':
 		p.rest = rest[1:]
 		group := map[string]any{}
-		for !p.eat('}') {
-			key, err := p.value(depth + 1)
+		for !p.consume('}') {
+			key, err := p.parseValue(depth + 1)
 			if err != nil {
 				return nil, err
 			}
-			if !p.eat(':') {
+			if !p.consume(':') {
 				return nil, fmt.Errorf("a colon is missing after %v", key)
 			}
-			if group[fmt.Sprint(key)], err = p.value(depth + 1); err != nil {
+			if group[fmt.Sprint(key)], err = p.parseValue(depth + 1); err != nil {
 				return nil, err
 			}
-			if !p.eat(',') && !strings.HasPrefix(p.skip(), "}") {
+			if !p.consume(',') && !strings.HasPrefix(p.skipSpace(), "}") {
 				return nil, fmt.Errorf("a comma is missing after the value of %v", key)
 			}
 		}
@@ -76,19 +76,19 @@ func (p *pythonReader) value(depth int) (any, error) {
 		end := map[byte]byte{'[': ']', '(': ')'}[rest[0]]
 		p.rest = rest[1:]
 		list := []any{}
-		for !p.eat(end) {
-			v, err := p.value(depth + 1)
+		for !p.consume(end) {
+			v, err := p.parseValue(depth + 1)
 			if err != nil {
 				return nil, err
 			}
 			list = append(list, v)
-			if !p.eat(',') && !strings.HasPrefix(p.skip(), string(end)) {
+			if !p.consume(',') && !strings.HasPrefix(p.skipSpace(), string(end)) {
 				return nil, errors.New("a comma is missing in a list")
 			}
 		}
 		return list, nil
 	case '\'', '"':
-		return p.text(rest[0])
+		return p.parseString(rest[0])
 	}
 	word := rest
 	if i := strings.IndexAny(rest, ",:]}) \t\r\n"); i >= 0 {
@@ -103,7 +103,7 @@ func (p *pythonReader) value(depth int) (any, error) {
 	case "None", "null":
 		return nil, nil
 	}
-	n, ok := number(word)
+	n, ok := asNumber(word)
 	switch {
 	case !ok:
 		return nil, fmt.Errorf("%s is not a value", word)
@@ -113,8 +113,8 @@ func (p *pythonReader) value(depth int) (any, error) {
 	return json.Number(word), nil
 }
 
-// text parses a string that begins with the given quote.
-func (p *pythonReader) text(quote byte) (string, error) {
+// parseString parses a string that begins with the given quote.
+func (p *pythonReader) parseString(quote byte) (string, error) {
 	var b strings.Builder
 	for rest := p.rest[1:]; rest != ""; {
 		if rest[0] == quote {

@@ -31,8 +31,8 @@ func readRules(dir string) (*spec.RankingRules, error) {
 	return rules, nil
 }
 
-// warningsBeside returns the warnings of an exported directory if a path is its table of trials.
-func warningsBeside(path string) sweeps.Warnings {
+// readExportWarnings returns the warnings of an exported directory if a path is its table of trials.
+func readExportWarnings(path string) sweeps.Warnings {
 	if name := filepath.Base(path); name != "trials.csv" && name != "trials.parquet" {
 		return nil
 	}
@@ -43,7 +43,7 @@ func warningsBeside(path string) sweeps.Warnings {
 	return rules.Warnings
 }
 
-// importedWarnings returns the warnings of an export for the imported trials. positions are as [table.indices] returns them.
+// importedWarnings returns the warnings of an export for the imported trials. positions are as [table.positionsByIndex] returns them.
 func importedWarnings(exported sweeps.Warnings, positions map[float64]int) sweeps.Warnings {
 	order := slices.Sorted(maps.Keys(positions))
 	list := exported.Renumbered(func(index int64) (int64, bool) {
@@ -87,10 +87,10 @@ func (t *table) rankingRules(columns []column, f *Found) spec.RankingRules {
 // inferRules finds the goals of a multi-objective sweep in its table alone, where each objective has a column of best values.
 func (t *table) inferRules(columns []column) (rules spec.RankingRules) {
 	for _, c := range columns {
-		if c.role != best {
+		if c.role != roleBest {
 			continue
 		}
-		goal := cmp.Or(t.goal(columns, c.name), sweeps.InferGoal(c.name))
+		goal := cmp.Or(t.inferGoal(columns, c.name), sweeps.InferGoal(c.name))
 		if goal == "" {
 			return spec.RankingRules{}
 		}

@@ -29,7 +29,7 @@ parameters: {width: {values: [1, 2]}, task: {values: [a, b], role: separate}}
 		if err != nil {
 			t.Fatal(err)
 		}
-		found, err := Options{}.Read(folder(t, map[string]string{"trials.csv": trials, spec.RankingRulesFile: string(rules)}), nil)
+		found, err := Options{}.Read(writeDir(t, map[string]string{"trials.csv": trials, spec.RankingRulesFile: string(rules)}), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -62,7 +62,7 @@ parameters: {size: {values: [1, 2], role: compare}, width: {expr: 3 * size}, lr:
 		if err != nil {
 			t.Fatal(err)
 		}
-		found, err := Options{}.Read(folder(t, map[string]string{"trials.csv": trials, spec.RankingRulesFile: string(rules)}), nil)
+		found, err := Options{}.Read(writeDir(t, map[string]string{"trials.csv": trials, spec.RankingRulesFile: string(rules)}), nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,18 +13,18 @@ import (
 // last values of its curve. The rule is recovered from the data here, so that an imported sweep has the same results and the
 // same ranking as the exported one.
 
-// countings returns the rule of each metric of an export that does not count by its best value, and a warning for each
+// inferResultRules returns the rule of each metric of an export that does not count by its best value, and a warning for each
 // metric that follows no rule.
-func (t *table) countings(columns []column) (rules map[string]sweeps.Counting, notes []string) {
+func (t *table) inferResultRules(columns []column) (rules map[string]sweeps.Counting, notes []string) {
 	if !t.exported {
 		return nil, nil
 	}
 	rules = map[string]sweeps.Counting{}
 	for _, c := range columns {
-		if c.role != metric {
+		if c.role != roleMetric {
 			continue
 		}
-		switch rule, ok := countingOf(t.results(columns, c)); {
+		switch rule, ok := inferResultRule(t.exportedResults(columns, c)); {
 		case !ok:
 			notes = append(notes, fmt.Sprintf("the exported results of %s differ from its curves, and the curves are used\n"+
 				"hint: to keep the results without the curves, import the trials file alone", c.name))
@@ -35,36 +35,36 @@ func (t *table) countings(columns []column) (rules map[string]sweeps.Counting, n
 	return rules, notes
 }
 
-// result is a metric of a finished trial, as it was exported.
-type result struct {
+// exportedResult is a metric of a finished trial, as it was exported.
+type exportedResult struct {
 	curve      []sweeps.Point
 	last, best float64
 	hasBest    bool // only objectives have a best value
 }
 
-func (t *table) results(columns []column, of column) (found []result) {
-	states := slices.IndexFunc(columns, func(c column) bool { return c.role == state })
-	top := slices.IndexFunc(columns, func(c column) bool { return c.role == best && c.name == of.name })
+func (t *table) exportedResults(columns []column, of column) (found []exportedResult) {
+	states := slices.IndexFunc(columns, func(c column) bool { return c.role == roleState })
+	top := slices.IndexFunc(columns, func(c column) bool { return c.role == roleBest && c.name == of.name })
 	for i, row := range t.rows {
-		r := result{curve: t.curve(i, of.plain)}
-		last, ok := number(row[of.at])
+		r := exportedResult{curve: t.curve(i, of.unprefixedName)}
+		last, ok := asNumber(row[of.index])
 		isUnfinished := states >= 0 && textOf(row[states]) != string(sweeps.TrialFinished)
 		if !ok || len(r.curve) == 0 || isUnfinished {
 			continue
 		}
 		r.last = last
 		if top >= 0 {
-			r.best, r.hasBest = number(row[top])
+			r.best, r.hasBest = asNumber(row[top])
 		}
 		found = append(found, r)
 	}
 	return found
 }
 
-// countingOf returns the simplest rule that gives all the results.
-func countingOf(results []result) (sweeps.Counting, bool) {
+// inferResultRule returns the simplest rule that gives all the results.
+func inferResultRule(results []exportedResult) (sweeps.Counting, bool) {
 	gives := func(rule sweeps.Counting) bool {
-		return !slices.ContainsFunc(results, func(r result) bool { return !r.follows(rule) })
+		return !slices.ContainsFunc(results, func(r exportedResult) bool { return !r.matchesRule(rule) })
 	}
 	if best := (sweeps.Counting{}); gives(best) {
 		return best, true
@@ -94,7 +94,7 @@ func countingOf(results []result) (sweeps.Counting, bool) {
 
 // excludeWindows marks each n for which the mean of the last n values is clearly not the result. It takes one pass, whereas
 // applying every rule would take quadratic time in the length of the curve.
-func (r result) excludeWindows(excluded []bool) {
+func (r exportedResult) excludeWindows(excluded []bool) {
 	sum, size := 0.0, 0.0
 	for n := 1; n < len(excluded); n++ {
 		if n <= len(r.curve) {
@@ -107,7 +107,7 @@ func (r result) excludeWindows(excluded []bool) {
 	}
 }
 
-func (r result) follows(rule sweeps.Counting) bool {
+func (r exportedResult) matchesRule(rule sweeps.Counting) bool {
 	same := func(a, b float64) bool { return cmp.Compare(a, b) == 0 } // NaN equals NaN
 	s := sweeps.Summary{}.Add(r.curve[len(r.curve)-1])
 	if rule.Best() {

@@ -30,7 +30,7 @@ func TestExportKeepsItsCountingRule(t *testing.T) {
 	} {
 		// The rule has not yet been applied to the running trial.
 		trials := "trial,index,state,lr,loss,best.loss,attempts\nt0,0,finished,1," + c.first + ",1\nt1,1,finished,2," + c.second + ",1\nt2,2,running,3,5,5,1\n"
-		found, err := Options{}.Read(folder(t, map[string]string{"trials.csv": trials, "series.csv": series}), nil)
+		found, err := Options{}.Read(writeDir(t, map[string]string{"trials.csv": trials, "series.csv": series}), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -47,7 +47,7 @@ func TestExportKeepsItsCountingRule(t *testing.T) {
 
 func TestOnlyTheMatchingWindowOfALongCurveIsTried(t *testing.T) {
 	t.Parallel()
-	r := result{curve: make([]sweeps.Point, 100_000)}
+	r := exportedResult{curve: make([]sweeps.Point, 100_000)}
 	for i := range r.curve {
 		r.curve[i] = sweeps.Point{Step: int64(i), Value: 1 / float64(i+1)}
 	}
@@ -60,7 +60,7 @@ func TestOnlyTheMatchingWindowOfALongCurveIsTried(t *testing.T) {
 			t.Fatalf("the window of %d values: excluded is %t", n, excluded[n])
 		}
 	}
-	if got, ok := countingOf([]result{r}); !ok || got != want {
+	if got, ok := inferResultRule([]exportedResult{r}); !ok || got != want {
 		t.Errorf("the %s counts (found: %t), want the %s", got, ok, want)
 	}
 }

@@ -34,57 +34,57 @@ type Found struct {
 	Left            []string // the names of the columns that are left out
 	Notes           []string // warnings; each may end in a "hint:" line
 
-	countings map[string]sweeps.Counting // of the metrics whose best value is not their result
-	rules     spec.RankingRules
+	resultRules map[string]sweeps.Counting // of the metrics whose best value is not their result
+	rules       spec.RankingRules
 }
 
 // Read makes a sweep from a file; "-" is stdin. The caller sets the sweep's id.
 func (o Options) Read(path string, stdin io.Reader) (*Found, error) {
-	t, err := read(path, stdin, o.Metrics...)
+	t, err := readTable(path, stdin, o.Metrics...)
 	var f *Found
 	if err == nil {
-		t.doubts = warningsBeside(path)
-		f, err = o.runs(t)
+		t.exportWarnings = readExportWarnings(path)
+		f, err = o.sweepFromTable(t)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", sweeps.ErrInvalid, path, err)
 	}
 	f.File = path
 	f.Name = cmp.Or(o.Name, sweeps.AsName(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))), "imported")
-	if f.Source, err = spec.WithRoles(describe(f), o.Roles); err != nil {
+	if f.Source, err = spec.WithRoles(generateSweepFile(f), o.Roles); err != nil {
 		return nil, err
 	}
 	return f, nil
 }
 
-// runs converts the rows of a table to runs.
-func (o Options) runs(t *table) (*Found, error) {
+// sweepFromTable converts the rows of a table to runs.
+func (o Options) sweepFromTable(t *table) (*Found, error) {
 	if err := t.checkNotCurve(); err != nil {
 		return nil, err
 	}
-	columns, objective, err := o.columns(t)
+	columns, objective, err := o.classifyColumns(t)
 	if err != nil {
 		return nil, err
 	}
 	f := &Found{Notes: t.warnings}
-	states := slices.IndexFunc(columns, func(c column) bool { return c.role == state })
+	states := slices.IndexFunc(columns, func(c column) bool { return c.role == roleState })
 	open := 0
-	words := t.words()
+	words := t.findTextOnlyRow()
 	var rows []int // of the trials
 	for i, row := range t.rows {
-		trial, ending := t.trial(columns, i)
+		trial, ending := t.trialOfRow(columns, i)
 		if len(trial.Params) == 0 && len(trial.Points) == 0 {
 			continue
 		}
 		if states >= 0 && row[states] == nil && t.lines != nil { // a line of sums or units, as spreadsheets have
-			f.Notes = append(f.Notes, fmt.Sprintf("%s is skipped, because it has no %s", t.where(i), t.names[states]))
+			f.Notes = append(f.Notes, fmt.Sprintf("%s is skipped, because it has no %s", t.rowLocation(i), t.names[states]))
 			continue
 		}
 		if i == words {
-			f.Notes = append(f.Notes, t.where(i)+" is skipped, because it has text where the other rows have numbers")
+			f.Notes = append(f.Notes, t.rowLocation(i)+" is skipped, because it has text where the other rows have numbers")
 			continue
 		}
-		if ending.open {
+		if ending.unfinished {
 			open++
 		}
 		f.Trials, rows = append(f.Trials, trial), append(rows, i)
@@ -92,28 +92,28 @@ func (o Options) runs(t *table) (*Found, error) {
 	if len(f.Trials) == 0 {
 		return nil, errNoRuns
 	}
-	positions := t.indices(columns, rows)
+	positions := t.positionsByIndex(columns, rows)
 	if t.rules != nil {
 		for index, position := range positions {
 			f.Trials[position].Origin = t.rules.Origins[int64(index)]
 		}
-		t.doubts = t.rules.Warnings
+		t.exportWarnings = t.rules.Warnings
 	}
-	f.Warnings = importedWarnings(t.doubts, positions)
-	f.Trials = ordered(f.Trials, positions)
+	f.Warnings = importedWarnings(t.exportWarnings, positions)
+	f.Trials = sortTrials(f.Trials, positions)
 	if open > 0 {
 		f.Notes = append(f.Notes, fmt.Sprintf("%d of %d runs had not ended, and are imported as cancelled", open, len(f.Trials)))
 	}
 	for i, c := range columns {
-		if c.role == left {
+		if c.role == roleOmitted {
 			f.Left = append(f.Left, t.names[i])
 		}
 	}
-	f.Notes = append(f.Notes, t.strange(columns)...)
+	f.Notes = append(f.Notes, t.unreadableCellNotes(columns)...)
 	var notes []string
-	f.countings, notes = t.countings(columns)
+	f.resultRules, notes = t.inferResultRules(columns)
 	f.Notes = append(f.Notes, notes...)
-	f.name()
+	f.collectNames()
 	f.rules = t.rankingRules(columns, f)
 	o.chooseObjective(f, t, columns, objective)
 	return f, nil
@@ -129,7 +129,7 @@ func (o Options) chooseObjective(f *Found, t *table, columns []column, objective
 	if objective == "" && len(f.Metrics) == 1 {
 		objective = f.Metrics[0]
 	}
-	f.Objective = sweeps.Objective{Name: objective, Goal: cmp.Or(o.Goal, t.goal(columns, objective), sweeps.InferGoal(objective))}
+	f.Objective = sweeps.Objective{Name: objective, Goal: cmp.Or(o.Goal, t.inferGoal(columns, objective), sweeps.InferGoal(objective))}
 	if f.Objective.Goal == "" {
 		f.Objective = sweeps.Objective{Goal: sweeps.Minimize} // as the file of a sweep without an objective has it
 	}
@@ -138,9 +138,9 @@ func (o Options) chooseObjective(f *Found, t *table, columns []column, objective
 	}
 }
 
-// words returns the only row of a text that has no number, if it has words in a column of numbers: units below the names, or a line around the
+// findTextOnlyRow returns the only row of a text that has no number, if it has words in a column of numbers: units below the names, or a line around the
 // table. It returns -1 if there is none.
-func (t *table) words() int {
+func (t *table) findTextOnlyRow() int {
 	hasNone := func(row []any) bool { return !slices.ContainsFunc(row, isNumber) }
 	found := slices.IndexFunc(t.rows, hasNone)
 	if found < 0 || t.lines == nil || len(t.rows) < 3 {
@@ -155,23 +155,23 @@ func (t *table) words() int {
 	return -1
 }
 
-// trial converts a row to a trial.
-func (t *table) trial(columns []column, row int) (sweeps.ImportedTrial, ending) {
-	trial, how := sweeps.ImportedTrial{Params: sweeps.Params{}}, ending{state: sweeps.TrialFinished}
-	var took time.Duration
+// trialOfRow converts a row to a trial.
+func (t *table) trialOfRow(columns []column, row int) (sweeps.ImportedTrial, outcome) {
+	trial, end := sweeps.ImportedTrial{Params: sweeps.Params{}}, outcome{state: sweeps.TrialFinished}
+	var duration time.Duration
 	var last []sweeps.Point // points of metrics without a curve: the last value, and the best
 	step, stopped := 0.0, false
 	for _, c := range columns {
-		cell := t.rows[row][c.at]
+		cell := t.rows[row][c.index]
 		if cell == nil {
 			continue
 		}
 		switch c.role {
-		case param:
+		case roleParam:
 			trial.Params[c.name] = cell
-		case metric, best:
-			if curve := t.curve(row, c.plain); len(curve) > 0 {
-				if c.role == metric {
+		case roleMetric, roleBest:
+			if curve := t.curve(row, c.unprefixedName); len(curve) > 0 {
+				if c.role == roleMetric {
 					for _, p := range curve {
 						p.Metric = c.name
 						trial.Points = append(trial.Points, p)
@@ -179,65 +179,65 @@ func (t *table) trial(columns []column, row int) (sweeps.ImportedTrial, ending) 
 				}
 				continue
 			}
-			value, ok := number(cell)
+			value, ok := asNumber(cell)
 			if !ok {
 				continue // strange reports it
 			}
 			point := sweeps.Point{Metric: c.name, Value: value}
-			if c.role == metric {
+			if c.role == roleMetric {
 				last = append(last, point)
 			} else if !slices.Contains(last, point) {
 				last = slices.Insert(last, 0, point) // in front, so that the metric's last value stays last
 			}
-		case state:
-			if known, ok := endingOf(cell); ok {
-				how = known
+		case roleState:
+			if known, ok := parseOutcome(cell); ok {
+				end = known
 			}
-		case started:
-			trial.Started, _ = timeOf(cell)
-		case ended:
-			trial.Ended, _ = timeOf(cell)
-		case duration:
-			took = lasted(cell)
-		case stepOf:
-			step, _ = number(cell)
-		case failure:
+		case roleStartTime:
+			trial.Started, _ = parseTime(cell)
+		case roleEndTime:
+			trial.Ended, _ = parseTime(cell)
+		case roleDuration:
+			duration = parseDuration(cell)
+		case roleStep:
+			step, _ = asNumber(cell)
+		case roleError:
 			trial.Error = textOf(cell)
-		case attempts:
-			if n, _ := number(cell); n >= 1 && n <= math.MaxInt32 {
+		case roleAttempts:
+			if n, _ := asNumber(cell); n >= 1 && n <= math.MaxInt32 {
 				trial.Attempts = int(n)
 			}
-		case class:
+		case roleClass:
 			stopped = textOf(cell) == string(sweeps.ClassStopped)
 		}
 	}
 	switch {
 	case trial.Ended.IsZero() && !trial.Started.IsZero():
-		trial.Ended = trial.Started.Add(took)
+		trial.Ended = trial.Started.Add(duration)
 	case trial.Started.IsZero() && !trial.Ended.IsZero():
-		trial.Started = trial.Ended.Add(-took)
+		trial.Started = trial.Ended.Add(-duration)
 	}
-	trial.State, trial.Stopped = how.state, how.stopped || stopped
+	trial.State, trial.Stopped = end.state, end.stopped || stopped
 	for _, p := range last {
 		p.Time, p.Step = trial.Ended, int64(step)
 		trial.Points = append(trial.Points, p)
 	}
-	return trial, how
+	return trial, end
 }
 
-// strange describes values that do not fit their column, the first of each column. Such values are left out.
-func (t *table) strange(columns []column) (notes []string) {
+// unreadableCellNotes describes values that do not fit their column, the first of each column. Such values are left out.
+func (t *table) unreadableCellNotes(columns []column) (notes []string) {
 	readable := map[role]func(any) bool{
-		metric:  func(cell any) bool { return isNumber(cell) || missing[strings.ToLower(textOf(cell))] },
-		state:   func(cell any) bool { _, ok := endingOf(cell); return ok },
-		started: func(cell any) bool { _, ok := timeOf(cell); return ok },
+		roleMetric:    func(cell any) bool { return isNumber(cell) || missingValueWords[strings.ToLower(textOf(cell))] },
+		roleState:     func(cell any) bool { _, ok := parseOutcome(cell); return ok },
+		roleStartTime: func(cell any) bool { _, ok := parseTime(cell); return ok },
 	}
-	readable[ended] = readable[started]
-	what := map[role]string{metric: "number", state: "run state", started: "time", ended: "time"}
+	readable[roleEndTime] = readable[roleStartTime]
+	what := map[role]string{roleMetric: "number", roleState: "run state", roleStartTime: "time", roleEndTime: "time"}
 	for _, c := range columns {
 		for i, row := range t.rows {
-			if ok := readable[c.role]; ok != nil && row[c.at] != nil && !ok(row[c.at]) {
-				notes = append(notes, fmt.Sprintf("%s has %q as %s, which cannot be read as a %s", t.where(i), textOf(row[c.at]), t.names[c.at], what[c.role]))
+			if ok := readable[c.role]; ok != nil && row[c.index] != nil && !ok(row[c.index]) {
+				notes = append(notes, fmt.Sprintf("%s has %q as %s, which cannot be read as a %s", t.rowLocation(i), textOf(row[c.index]), t.names[c.index], what[c.role]))
 				break
 			}
 		}
@@ -245,21 +245,21 @@ func (t *table) strange(columns []column) (notes []string) {
 	return notes
 }
 
-// missing are words that stand for a missing value.
-var missing = map[string]bool{"n/a": true, "na": true, "#n/a": true, "none": true, "null": true, "-": true}
+// missingValueWords are words that stand for a missing value.
+var missingValueWords = map[string]bool{"n/a": true, "na": true, "#n/a": true, "none": true, "null": true, "-": true}
 
-// goal derives the goal of the objective from a run whose best value differs from its last one; empty if there is none.
-func (t *table) goal(columns []column, objective string) sweeps.Goal {
+// inferGoal derives the goal of the objective from a run whose best value differs from its last one; empty if there is none.
+func (t *table) inferGoal(columns []column, objective string) sweeps.Goal {
 	at := func(r role) int {
 		return slices.IndexFunc(columns, func(c column) bool { return c.name == objective && c.role == r })
 	}
-	last, top := at(metric), at(best)
+	last, top := at(roleMetric), at(roleBest)
 	if last < 0 || top < 0 {
 		return ""
 	}
 	for _, row := range t.rows {
-		a, some := number(row[last])
-		b, both := number(row[top])
+		a, some := asNumber(row[last])
+		b, both := asNumber(row[top])
 		switch {
 		case !some || !both:
 		case b < a:
@@ -271,8 +271,8 @@ func (t *table) goal(columns []column, objective string) sweeps.Goal {
 	return ""
 }
 
-// name sets Params and Metrics from the names in the trials.
-func (f *Found) name() {
+// collectNames sets Params and Metrics from the names in the trials.
+func (f *Found) collectNames() {
 	params, metrics := map[string]bool{}, map[string]bool{}
 	for _, t := range f.Trials {
 		for name := range t.Params {

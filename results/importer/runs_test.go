@@ -15,8 +15,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// told is what was found, a line a trial.
-func told(f *Found) string {
+// describeSweep is what was found, a line a trial.
+func describeSweep(f *Found) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s %s\n", f.Name, f.Objective.Goal, f.Objective.Name)
 	for _, t := range f.Trials {
@@ -36,17 +36,17 @@ func told(f *Found) string {
 	return b.String()
 }
 
-// imported reads a text as a file of this name. The sweep file that describes it has to be one.
-func imported(t *testing.T, o Options, name, text string) string {
+// importText reads a text as a file of this name. The sweep file that describes it has to be one.
+func importText(t *testing.T, o Options, name, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	return importedFile(t, o, path)
+	return importFile(t, o, path)
 }
 
-func importedFile(t *testing.T, o Options, path string) string {
+func importFile(t *testing.T, o Options, path string) string {
 	t.Helper()
 	f, err := o.Read(path, nil)
 	if err != nil {
@@ -65,12 +65,12 @@ func importedFile(t *testing.T, o Options, path string) string {
 	if file.Name != f.Name || file.Objective != f.Objective {
 		t.Errorf("the file says %s and %v, want %s and %v", file.Name, file.Objective, f.Name, f.Objective)
 	}
-	return told(f)
+	return describeSweep(f)
 }
 
 // The apostrophe that protects a column name from spreadsheets is not part of the name.
 func TestEscapedHeader(t *testing.T) {
-	got := imported(t, Options{Metrics: []string{"loss"}}, "s.csv", "'+lr,'-O,loss\n0.1,1,3\n0.2,2,4\n")
+	got := importText(t, Options{Metrics: []string{"loss"}}, "s.csv", "'+lr,'-O,loss\n0.1,1,3\n0.2,2,4\n")
 	if want := `finished {"+lr":0.1,"-O":1} loss[0]=3`; !strings.Contains(got, want) {
 		t.Errorf("imported\n%swant %s", got, want)
 	}
@@ -101,7 +101,7 @@ finished {"lr":0.01,"model.act":"gelu","model.width":64} loss[2]=0.3433 val/acc[
 finished {"lr":0.001,"model.act":"gelu","model.width":64} loss[2]=0.3343 val/acc[2]=0.999
 `},
 	} {
-		if got := importedFile(t, c.o, filepath.Join("testdata", c.file)); !strings.HasPrefix(got, c.want) {
+		if got := importFile(t, c.o, filepath.Join("testdata", c.file)); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s is\n%s, want\n%s", c.file, got, c.want)
 		}
 	}
@@ -115,7 +115,7 @@ func TestEndings(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(f.Trials) != 8 || f.Trials[3].State != sweeps.TrialFailed || !f.Trials[5].Stopped || len(f.Trials[5].Points) != 1 {
-		t.Errorf("%s", told(f))
+		t.Errorf("%s", describeSweep(f))
 	}
 	for _, trial := range f.Trials {
 		if trial.Started.Year() < 2026 || trial.Ended.Before(trial.Started) {
@@ -129,7 +129,7 @@ func TestOwnTrialsStayStopped(t *testing.T) {
 	t.Parallel()
 	const text = "trial,index,state,lr,loss,best.loss,class\na,0,finished,0.5,1,1,stopped\nb,1,finished,1,2,2,ok\n"
 	const want = "t: minimize loss\nfinished {\"lr\":0.5} loss[0]=1 stopped\nfinished {\"lr\":1} loss[0]=2\n"
-	if got := imported(t, Options{}, "t.csv", text); got != want {
+	if got := importText(t, Options{}, "t.csv", text); got != want {
 		t.Errorf("got\n%s, want\n%s", got, want)
 	}
 }
@@ -209,7 +209,7 @@ func TestTables(t *testing.T) {
 		{"a row that is too long", "lr,loss\n1,2,3\n", loss, "invalid: t: line 2 has 3 values, but the header has 2 names\nhint: name every column, and put values that contain the delimiter in double quotes"},
 		{"half a JSON", "[{\"lr\": 1},\n{\"lr\": ", loss, "invalid: t: line 2 is not JSON: unexpected EOF"},
 	} {
-		if got := imported(t, c.o, "t", c.text); got != c.want {
+		if got := importText(t, c.o, "t", c.text); got != c.want {
 			t.Errorf("%s is\n%s, want\n%s", c.name, got, c.want)
 		}
 	}
@@ -220,7 +220,7 @@ func TestDurations(t *testing.T) {
 		"12.5": 12500 * time.Millisecond, "2.1min": 126 * time.Second, "350ms": 350 * time.Millisecond, "1.5h": 90 * time.Minute, "3.0d": 72 * time.Hour,
 		"1 days 00:00:02.5": 24*time.Hour + 2500*time.Millisecond, "soon": 0, "-3": 0,
 	} {
-		if got := lasted(text); got != want {
+		if got := parseDuration(text); got != want {
 			t.Errorf("%s lasts %s, want %s", text, got, want)
 		}
 	}

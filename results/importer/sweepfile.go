@@ -13,8 +13,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// describe writes the sweep file of imported runs. It has the values that were tried, and the objective.
-func describe(f *Found) []byte {
+// generateSweepFile writes the sweep file of imported runs. It has the values that were tried, and the objective.
+func generateSweepFile(f *Found) []byte {
 	var b strings.Builder
 	method, settle := spec.Random, f.rules.Settle
 	if !slices.Equal(f.rules.Goals, []spec.RankingGoal{{Metric: f.Objective.Name, Goal: f.Objective.Goal}}) {
@@ -31,10 +31,10 @@ func describe(f *Found) []byte {
 	if objective != "" {
 		fmt.Fprintf(&b, "metric: {name: %s, goal: %s}\n", strconv.Quote(objective), f.Objective.Goal)
 	}
-	describeMetrics(&b, f, objective)
+	writeMetricsSection(&b, f, objective)
 	b.WriteString("parameters:\n")
 	for _, name := range f.Params {
-		values := tried(f.Trials, name, method == spec.Grid)
+		values := paramValuesYAML(f.Trials, name, method == spec.Grid)
 		if role, stated := f.rules.Roles[name]; stated {
 			values = fmt.Sprintf("{role: %q, %s", role, strings.TrimPrefix(values, "{"))
 		}
@@ -46,8 +46,8 @@ func describe(f *Found) []byte {
 	return []byte(b.String())
 }
 
-// describeMetrics writes the goals other than the objective, which values of the curves count, and the metric constraints.
-func describeMetrics(b *strings.Builder, f *Found, objective string) {
+// writeMetricsSection writes the goals other than the objective, which values of the curves count, and the metric constraints.
+func writeMetricsSection(b *strings.Builder, f *Found, objective string) {
 	var names []string // the goals keep their order, because the first one sorts the front
 	keys := map[string]string{}
 	add := func(name, key string) {
@@ -61,8 +61,8 @@ func describeMetrics(b *strings.Builder, f *Found, objective string) {
 			add(g.Metric, fmt.Sprintf("goal: %q", g.Goal))
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(f.countings)) {
-		if last := f.countings[name].Last; last == sweeps.AllValues {
+	for _, name := range slices.Sorted(maps.Keys(f.resultRules)) {
+		if last := f.resultRules[name].Last; last == sweeps.AllValues {
 			add(name, "mean: true")
 		} else {
 			add(name, fmt.Sprint("last: ", last))
@@ -89,51 +89,51 @@ func describeMetrics(b *strings.Builder, f *Found, objective string) {
 	}
 }
 
-// mostTried bounds the list of a parameter's values in the sweep file, in bytes. Long texts, such as prompts, seldom repeat, and each trial has
+// maxValueListBytes bounds the list of a parameter's values in the sweep file, in bytes. Long texts, such as prompts, seldom repeat, and each trial has
 // its own value anyway.
-const mostTried = 64 << 10
+const maxValueListBytes = 64 << 10
 
-// tried describes the values that a parameter had: a list, or a range if there are more than 10 numbers that seldom repeat. A grid
+// paramValuesYAML describes the values that a parameter had: a list, or a range if there are more than 10 numbers that seldom repeat. A grid
 // always has a list.
-func tried(trials []sweeps.ImportedTrial, name string, grid bool) string {
+func paramValuesYAML(trials []sweeps.ImportedTrial, name string, grid bool) string {
 	var values []any
 	seen := map[string]bool{}
-	had := 0
-	numbers := true
-	whole := true
+	count := 0
+	allNumbers := true
+	allIntegers := true
 	for _, t := range trials {
 		v, has := t.Params[name]
 		if !has {
 			continue
 		}
-		had++
+		count++
 		if key := string(sweeps.AppendPoint(nil, v)); !seen[key] {
 			seen[key] = true
 			values = append(values, v)
 		}
 		_, integer := v.(int64)
 		_, real := v.(float64)
-		numbers, whole = numbers && (integer || real), whole && integer
+		allNumbers, allIntegers = allNumbers && (integer || real), allIntegers && integer
 	}
-	if numbers {
+	if allNumbers {
 		slices.SortFunc(values, func(a, b any) int {
-			x, _ := number(a)
-			y, _ := number(b)
+			x, _ := asNumber(a)
+			y, _ := asNumber(b)
 			return cmp.Compare(x, y)
 		})
-		if !grid && len(values) > 10 && 2*len(values) > had {
-			return rangeYAML(values, whole)
+		if !grid && len(values) > 10 && 2*len(values) > count {
+			return rangeYAML(values, allIntegers)
 		}
 	}
-	if len(values) == 1 && had == len(trials) {
-		return "{value: " + inYAML(values[0]) + "}"
+	if len(values) == 1 && count == len(trials) {
+		return "{value: " + formatYAML(values[0]) + "}"
 	}
 	var texts []string
 	size, rest := 0, ""
 	for i, v := range values {
-		text := inYAML(v)
+		text := formatYAML(v)
 		size += len(text)
-		if size > mostTried && i > 0 {
+		if size > maxValueListBytes && i > 0 {
 			rest = fmt.Sprintf("  # and %d others", len(values)-i)
 			break
 		}
@@ -147,20 +147,20 @@ func rangeYAML(values []any, allIntegers bool) string {
 	if allIntegers {
 		return fmt.Sprintf("{min: %d, max: %d}", values[0], values[len(values)-1])
 	}
-	low, _ := number(values[0])
-	median, _ := number(values[len(values)/2])
-	high, _ := number(values[len(values)-1])
+	low, _ := asNumber(values[0])
+	median, _ := asNumber(values[len(values)/2])
+	high, _ := asNumber(values[len(values)-1])
 	logPosition := math.Log(median/low) / math.Log(high/low)
 	linearPosition := (median - low) / (high - low)
 	distribution := ""
 	if low > 0 && high/low >= 100 && math.Abs(logPosition-0.5) < math.Abs(linearPosition-0.5) {
 		distribution = "distribution: log_uniform_values, "
 	}
-	return fmt.Sprintf("{%smin: %s, max: %s}", distribution, inYAML(low), inYAML(high))
+	return fmt.Sprintf("{%smin: %s, max: %s}", distribution, formatYAML(low), formatYAML(high))
 }
 
-// inYAML writes a value so that YAML reads the same value. YAML takes 1e-5 for text, but 1.0e-5 for a number.
-func inYAML(v any) string {
+// formatYAML writes a value so that YAML reads the same value. YAML takes 1e-5 for text, but 1.0e-5 for a number.
+func formatYAML(v any) string {
 	text := string(sweeps.AppendJSON(nil, v))
 	if _, real := v.(float64); real && !strings.Contains(text, ".") {
 		text = strings.Replace(text, "e", ".0e", 1)

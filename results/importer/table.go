@@ -22,17 +22,17 @@ type table struct {
 	rows  [][]any // values as in sweeps.Params; nil where a run has none
 	lines []int   // the line number of each row in the file; nil if the format has none
 	// curves has the points of each run, by metric; nil if only the last values are known.
-	curves   []map[string][]sweeps.Point
-	exported bool               // by swath, with curves
-	rules    *spec.RankingRules // of an export; nil if the file does not have them
-	doubts   sweeps.Warnings    // the warnings of the sweep that the table was exported from
-	warnings []string
+	curves         []map[string][]sweeps.Point
+	exported       bool               // by swath, with curves
+	rules          *spec.RankingRules // of an export; nil if the file does not have them
+	exportWarnings sweeps.Warnings    // the warnings of the sweep that the table was exported from
+	warnings       []string
 }
 
 var errNoRuns = errors.New("the file has no runs")
 
-// foreign has the first bytes of files that are not tables, and says what to do instead.
-var foreign = []struct{ magic, what string }{
+// unsupportedFormats has the first bytes of files that are not tables, and says what to do instead.
+var unsupportedFormats = []struct{ magic, what string }{
 	{"PK\x03\x04", "an Excel workbook or another ZIP archive\nhint: save the table as CSV"},
 	{"\x1f\x8b", "compressed\nhint: decompress it first"},
 }
@@ -40,8 +40,8 @@ var foreign = []struct{ magic, what string }{
 // errDatabase says how to export a table from a database. Reading databases would need a library as large as
 // all other readers together.
 func errDatabase(path string, source []byte) error {
-	ending := filepath.Ext(path)
-	csv := strings.TrimSuffix(path, ending) + ".csv"
+	extension := filepath.Ext(path)
+	csv := strings.TrimSuffix(path, extension) + ".csv"
 	has := func(table string) bool {
 		return bytes.Contains(source, []byte("CREATE TABLE "+table)) || bytes.Contains(source, []byte(`CREATE TABLE "`+table+`"`))
 	}
@@ -54,10 +54,10 @@ func errDatabase(path string, source []byte) error {
 	return errors.New("the file is a database\nhint: save the table as CSV")
 }
 
-// read reads a table from a file or a directory; "-" is stdin. metrics are the columns that the user named with --metric.
-func read(path string, stdin io.Reader, metrics ...string) (*table, error) {
+// readTable reads a table from a file or a directory; "-" is stdin. metrics are the columns that the user named with --metric.
+func readTable(path string, stdin io.Reader, metrics ...string) (*table, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return fromFolder(path)
+		return fromDirectory(path)
 	}
 	if path != "-" {
 		f, err := os.Open(path)
@@ -71,7 +71,7 @@ func read(path string, stdin io.Reader, metrics ...string) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range foreign {
+	for _, f := range unsupportedFormats {
 		if bytes.HasPrefix(source, []byte(f.magic)) {
 			return nil, fmt.Errorf("the file is %s", f.what)
 		}
@@ -95,8 +95,8 @@ func read(path string, stdin io.Reader, metrics ...string) (*table, error) {
 	return fromCSV(text, metrics)
 }
 
-// tooMany returns an error if a table has more runs than a sweep can have. It is asked before the rest of the work.
-func tooMany(runs int64) error {
+// checkRunCount returns an error if a table has more runs than a sweep can have. It is asked before the rest of the work.
+func checkRunCount(runs int64) error {
 	if runs <= sweeps.MaxImported {
 		return nil
 	}
@@ -130,22 +130,22 @@ func (t *table) curve(row int, metric string) []sweeps.Point {
 	return t.curves[row][metric]
 }
 
-// curved reports whether any run has points of the metric.
-func (t *table) curved(metric string) bool {
+// hasCurves reports whether any run has points of the metric.
+func (t *table) hasCurves(metric string) bool {
 	return slices.ContainsFunc(t.curves, func(of map[string][]sweeps.Point) bool { return len(of[metric]) > 0 })
 }
 
-// where names a row for a message.
-func (t *table) where(row int) string {
+// rowLocation names a row for a message.
+func (t *table) rowLocation(row int) string {
 	if t.lines == nil {
 		return fmt.Sprintf("run %d", row+1)
 	}
 	return fmt.Sprintf("line %d", t.lines[row])
 }
 
-// any reports whether fn holds for a value of the column.
-func (t *table) any(column int, fn func(cell any) bool) bool {
+// anyCell reports whether fn holds for a value of the column.
+func (t *table) anyCell(column int, fn func(cell any) bool) bool {
 	return slices.ContainsFunc(t.rows, func(row []any) bool { return row[column] != nil && fn(row[column]) })
 }
 
-func isNumber(cell any) bool { _, ok := number(cell); return ok }
+func isNumber(cell any) bool { _, ok := asNumber(cell); return ok }

@@ -11,35 +11,35 @@ import (
 	"swath/sweeps"
 )
 
-// ending is how a run ended.
-type ending struct {
-	state   sweeps.TrialState
-	stopped bool // early, by a pruner
-	open    bool // it had not ended
+// outcome is how a run ended.
+type outcome struct {
+	state      sweeps.TrialState
+	stopped    bool // early, by a pruner
+	unfinished bool // it had not ended
 }
 
-// endings are the states of W&B, MLflow, Optuna and swath, in lower case.
-var endings = map[string]ending{
+// outcomesByState are the states of W&B, MLflow, Optuna and swath, in lower case.
+var outcomesByState = map[string]outcome{
 	"finished": {state: sweeps.TrialFinished}, "complete": {state: sweeps.TrialFinished}, "completed": {state: sweeps.TrialFinished},
 	"pruned": {state: sweeps.TrialFinished, stopped: true},
 	"failed": {state: sweeps.TrialFailed}, "fail": {state: sweeps.TrialFailed}, "crashed": {state: sweeps.TrialFailed},
 	"killed": {state: sweeps.TrialCancelled}, "cancelled": {state: sweeps.TrialCancelled}, "preempted": {state: sweeps.TrialCancelled},
-	"running": {state: sweeps.TrialCancelled, open: true}, "pending": {state: sweeps.TrialCancelled, open: true}, "waiting": {state: sweeps.TrialCancelled, open: true},
-	"scheduled": {state: sweeps.TrialCancelled, open: true}, "preempting": {state: sweeps.TrialCancelled, open: true},
+	"running": {state: sweeps.TrialCancelled, unfinished: true}, "pending": {state: sweeps.TrialCancelled, unfinished: true}, "waiting": {state: sweeps.TrialCancelled, unfinished: true},
+	"scheduled": {state: sweeps.TrialCancelled, unfinished: true}, "preempting": {state: sweeps.TrialCancelled, unfinished: true},
 }
 
-func endingOf(cell any) (ending, bool) {
-	e, ok := endings[strings.ToLower(strings.TrimPrefix(strings.TrimSpace(textOf(cell)), "TrialState."))]
+func parseOutcome(cell any) (outcome, bool) {
+	e, ok := outcomesByState[strings.ToLower(strings.TrimPrefix(strings.TrimSpace(textOf(cell)), "TrialState."))]
 	return e, ok
 }
 
 var (
-	wholeNumber = regexp.MustCompile(`^-?(0|[1-9]\d*)$`)
-	realNumber  = regexp.MustCompile(`^[-+]?(0|[1-9]\d*)?(\.\d*)?([eE][-+]?\d+)?$`)
+	integerPattern = regexp.MustCompile(`^-?(0|[1-9]\d*)$`)
+	floatPattern   = regexp.MustCompile(`^[-+]?(0|[1-9]\d*)?(\.\d*)?([eE][-+]?\d+)?$`)
 )
 
-// typed converts the text of a cell to a number or a truth value, or leaves it as text; nil if it is empty. 007 stays text.
-func typed(text string) any {
+// parseCell converts the text of a cell to a number or a truth value, or leaves it as text; nil if it is empty. 007 stays text.
+func parseCell(text string) any {
 	switch text {
 	case "":
 		return nil
@@ -48,19 +48,19 @@ func typed(text string) any {
 	case "false", "False", "FALSE":
 		return false
 	}
-	if wholeNumber.MatchString(text) {
+	if integerPattern.MatchString(text) {
 		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 			return n
 		}
 	}
-	if realNumber.MatchString(text) {
+	if floatPattern.MatchString(text) {
 		if f, err := strconv.ParseFloat(text, 64); err == nil {
 			return f
 		}
 	}
 	// Spreadsheets, and our own exports, write an apostrophe in front of a text that could be taken for something else.
 	if rest, ok := strings.CutPrefix(text, "'"); ok && rest != "" {
-		if _, plain := typed(rest).(string); !plain || strings.ContainsRune("=+-@'\t\r", rune(rest[0])) {
+		if _, plain := parseCell(rest).(string); !plain || strings.ContainsRune("=+-@'\t\r", rune(rest[0])) {
 			return rest
 		}
 	}
@@ -75,9 +75,9 @@ func textOf(cell any) string {
 	return sweeps.FormatValue(cell)
 }
 
-// number returns a value as a number, and whether it is one. Infinities and NaN are numbers, because programs
+// asNumber returns a value as a number, and whether it is one. Infinities and NaN are numbers, because programs
 // write them into tables.
-func number(cell any) (float64, bool) {
+func asNumber(cell any) (float64, bool) {
 	switch v := cell.(type) {
 	case int64:
 		return float64(v), true
@@ -90,12 +90,12 @@ func number(cell any) (float64, bool) {
 	return 0, false
 }
 
-// timeOf parses a time as tools write it: with a time zone or in UTC, or as seconds or milliseconds since 1970.
-func timeOf(cell any) (time.Time, bool) {
+// parseTime parses a time as tools write it: with a time zone or in UTC, or as seconds or milliseconds since 1970.
+func parseTime(cell any) (time.Time, bool) {
 	if t, is := sweeps.ParseTime(textOf(cell)); is {
 		return t, true
 	}
-	switch since, _ := number(cell); {
+	switch since, _ := asNumber(cell); {
 	case since > 1e8 && since < 1e11:
 		return time.UnixMilli(int64(since * 1000)).UTC(), true
 	case since > 1e11 && since < 1e14:
@@ -104,20 +104,20 @@ func timeOf(cell any) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// ofPandas matches a duration as pandas writes it.
-var ofPandas = regexp.MustCompile(`^(\d+) days \+?(\d+):(\d+):([\d.]+)$`)
+// pandasDuration matches a duration as pandas writes it.
+var pandasDuration = regexp.MustCompile(`^(\d+) days \+?(\d+):(\d+):([\d.]+)$`)
 
-// ofMLflow matches a duration as MLflow's page writes it.
-var ofMLflow = regexp.MustCompile(`^([\d.]+) ?(ms|s|min|h|d)$`)
+// mlflowDuration matches a duration as MLflow's page writes it.
+var mlflowDuration = regexp.MustCompile(`^([\d.]+) ?(ms|s|min|h|d)$`)
 
-// lasted parses a duration, in seconds if it has no unit. It returns 0 if the value is not a duration.
-func lasted(cell any) time.Duration {
-	seconds, _ := number(cell)
-	if m := ofMLflow.FindStringSubmatch(textOf(cell)); m != nil {
+// parseDuration parses a duration, in seconds if it has no unit. It returns 0 if the value is not a duration.
+func parseDuration(cell any) time.Duration {
+	seconds, _ := asNumber(cell)
+	if m := mlflowDuration.FindStringSubmatch(textOf(cell)); m != nil {
 		n, _ := strconv.ParseFloat(m[1], 64) // or 0
 		seconds = n * map[string]float64{"ms": 0.001, "s": 1, "min": 60, "h": 3600, "d": 86400}[m[2]]
 	}
-	if m := ofPandas.FindStringSubmatch(textOf(cell)); m != nil {
+	if m := pandasDuration.FindStringSubmatch(textOf(cell)); m != nil {
 		for i, unit := range []float64{86400, 3600, 60, 1} {
 			n, _ := strconv.ParseFloat(m[i+1], 64) // it has digits only
 			seconds += n * unit

@@ -15,7 +15,7 @@ func fromWandb(files []string) (*table, error) {
 	var runs []map[string]any
 	var curves []map[string][]sweeps.Point
 	for _, file := range files {
-		run, points, err := wandbRun(file)
+		run, points, err := readWandbRun(file)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
@@ -23,11 +23,11 @@ func fromWandb(files []string) (*table, error) {
 			runs, curves = append(runs, run), append(curves, points)
 		}
 	}
-	return withCurves(runs, curves)
+	return tableWithCurves(runs, curves)
 }
 
-// wandbRun reads a run; empty if nothing was written. The file of a killed run is read as far as it goes.
-func wandbRun(file string) (run map[string]any, points map[string][]sweeps.Point, err error) {
+// readWandbRun reads a run; empty if nothing was written. The file of a killed run is read as far as it goes.
+func readWandbRun(file string) (run map[string]any, points map[string][]sweeps.Point, err error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, nil, errors.Unwrap(err)
@@ -40,9 +40,9 @@ func wandbRun(file string) (run map[string]any, points map[string][]sweeps.Point
 			if r.Kind == wandbfile.Run {
 				run["name"], run["state"], run["created"] = r.Name, "crashed", r.Started.UTC().Format("2006-01-02T15:04:05.999Z")
 			}
-			return valuesOf("config", r.Items, run)
+			return flattenWandbItems("config", r.Items, run)
 		case wandbfile.Summary:
-			return valuesOf("summary", r.Items, run)
+			return flattenWandbItems("summary", r.Items, run)
 		case wandbfile.Exit:
 			run["state"] = "finished"
 			if r.Code != 0 {
@@ -50,14 +50,14 @@ func wandbRun(file string) (run map[string]any, points map[string][]sweeps.Point
 			}
 		case wandbfile.History:
 			line := map[string]any{}
-			if err := valuesOf("summary", r.Items, line); err != nil {
+			if err := flattenWandbItems("summary", r.Items, line); err != nil {
 				return err
 			}
-			step, _ := number(line["summary._step"])
-			at, _ := timeOf(line["summary._timestamp"])
+			step, _ := asNumber(line["summary._step"])
+			at, _ := parseTime(line["summary._timestamp"])
 			for name, cell := range line {
 				metric := strings.TrimPrefix(name, "summary.")
-				if value, ok := number(cell); ok && !strings.HasPrefix(metric, "_") {
+				if value, ok := asNumber(cell); ok && !strings.HasPrefix(metric, "_") {
 					points[metric] = append(points[metric], sweeps.Point{Metric: metric, Step: int64(step), Value: value, Time: at})
 					run[name] = cell
 				}
@@ -68,11 +68,11 @@ func wandbRun(file string) (run map[string]any, points map[string][]sweeps.Point
 	return run, points, err
 }
 
-// valuesOf writes the items of a record as cells.
-func valuesOf(group string, items []wandbfile.Item, cells map[string]any) error {
+// flattenWandbItems writes the items of a record as cells.
+func flattenWandbItems(group string, items []wandbfile.Item, cells map[string]any) error {
 	whole := map[string]any{}
 	for _, it := range items {
-		value, err := pythonValue(string(it.Value))
+		value, err := parsePythonValue(string(it.Value))
 		if err != nil {
 			return fmt.Errorf("%s: %w", strings.Join(it.Path, "."), err)
 		}

@@ -18,22 +18,22 @@ type Bars struct {
 	Intervals [][2]float64
 }
 
-func share(s float64) string { return strconv.FormatFloat(s, 'f', 2, 64) }
+func formatShare(s float64) string { return strconv.FormatFloat(s, 'f', 2, 64) }
 
 // Draw returns a line for each bar.
 func (b Bars) Draw(size Size) []string {
 	left := 0
 	for _, name := range b.Names {
-		left = max(left, min(tabular.Width(tabular.Clean(name)), 2*mostLabel))
+		left = max(left, min(tabular.Width(tabular.Clean(name)), 2*maxLabelWidth))
 	}
 	var lines []string
 	for i, name := range b.Names {
-		text := share(b.Shares[i])
+		text := formatShare(b.Shares[i])
 		if b.Intervals != nil {
-			text += " (" + share(b.Intervals[i][0]) + " to " + share(b.Intervals[i][1]) + ")"
+			text += " (" + formatShare(b.Intervals[i][0]) + " to " + formatShare(b.Intervals[i][1]) + ")"
 		}
-		room := max(size.Width-left-len(text)-3, leastWidth)
-		lines = append(lines, tabular.Pad(tabular.Shorten(tabular.Clean(name), 2*mostLabel), left, false)+" "+
+		room := max(size.Width-left-len(text)-3, minWidth)
+		lines = append(lines, tabular.Pad(tabular.Shorten(tabular.Clean(name), 2*maxLabelWidth), left, false)+" "+
 			text+" "+strings.Repeat("█", int(b.Shares[i]*float64(room)+0.5)))
 	}
 	return lines
@@ -47,11 +47,11 @@ func (b Bars) paint(p *page) bool {
 	}
 	left := vg.Length(0)
 	for _, name := range b.Names {
-		left = max(left, p.room(name))
+		left = max(left, p.textWidth(name))
 	}
 	left = min(left, (p.Max.X-p.Min.X)/2)
-	from, to := p.Min.X+left+p.font*0.6, p.Max.X-p.room("0.00")-p.font*0.6
-	each := (p.Max.Y - p.Min.Y - p.font*1.8) / vg.Length(len(b.Names))
+	from, to := p.Min.X+left+p.fontSize*0.6, p.Max.X-p.textWidth("0.00")-p.fontSize*0.6
+	each := (p.Max.Y - p.Min.Y - p.fontSize*1.8) / vg.Length(len(b.Names))
 	largest := 0.01
 	for _, s := range b.Shares {
 		largest = max(largest, s)
@@ -62,18 +62,18 @@ func (b Bars) paint(p *page) bool {
 	at := func(s float64) vg.Length { return from + (to-from)*vg.Length(s/largest) }
 	for i, name := range b.Names {
 		middle, end := p.Max.Y-(vg.Length(i)+0.5)*each, at(b.Shares[i])
-		p.write(p.shorten(name, left), vg.Point{X: from - p.font*0.5, Y: middle}, ink, -1, -0.37)
-		p.box(distinct[0], from, middle-each*0.33, max(end, from+0.4), middle+each*0.33)
+		p.drawText(p.shorten(name, left), vg.Point{X: from - p.fontSize*0.5, Y: middle}, black, -1, -0.37)
+		p.fillRect(palette[0], from, middle-each*0.33, max(end, from+0.4), middle+each*0.33)
 		if b.Intervals != nil {
 			low, high := at(b.Intervals[i][0]), at(b.Intervals[i][1])
-			p.line(ink, 0.7, nil, vg.Point{X: low, Y: middle}, vg.Point{X: high, Y: middle})
+			p.drawLine(black, 0.7, nil, vg.Point{X: low, Y: middle}, vg.Point{X: high, Y: middle})
 			for _, x := range []vg.Length{low, high} {
-				p.line(ink, 0.7, nil, vg.Point{X: x, Y: middle - each*0.15}, vg.Point{X: x, Y: middle + each*0.15})
+				p.drawLine(black, 0.7, nil, vg.Point{X: x, Y: middle - each*0.15}, vg.Point{X: x, Y: middle + each*0.15})
 			}
 			end = high
 		}
-		p.write(share(b.Shares[i]), vg.Point{X: end + p.font*0.4, Y: middle}, ink, 0, -0.37)
+		p.drawText(formatShare(b.Shares[i]), vg.Point{X: end + p.fontSize*0.4, Y: middle}, black, 0, -0.37)
 	}
-	p.write(p.shorten(b.Label, p.Max.X-p.Min.X), vg.Point{X: p.Max.X, Y: p.Min.Y + p.font*0.3}, ink, -1, 0)
+	p.drawText(p.shorten(b.Label, p.Max.X-p.Min.X), vg.Point{X: p.Max.X, Y: p.Min.Y + p.fontSize*0.3}, black, -1, 0)
 	return true
 }

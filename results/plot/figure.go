@@ -71,12 +71,12 @@ type Size struct {
 	Colour        bool // series have colours, by escape sequences
 }
 
-// colours are colours that colour-blind readers can distinguish too, on dark and on light backgrounds.
-var colours = []int{33, 208, 36, 175, 166, 244}
+// terminalColors are colours that colour-blind readers can distinguish too, on dark and on light backgrounds.
+var terminalColors = []int{33, 208, 36, 175, 166, 244}
 
 const (
-	leastWidth, leastHeight = 10, 4 // of the canvas: a smaller one shows nothing
-	mostLabel               = 16
+	minWidth, minHeight = 10, 4 // of the canvas: a smaller one shows nothing
+	maxLabelWidth       = 16
 )
 
 // Curved reports whether any series has a line to draw, and not only a point.
@@ -87,21 +87,21 @@ func (f Figure) Curved() bool {
 // Draw returns the lines of the figure, or none if it has no point.
 func (f Figure) Draw(size Size) []string {
 	x, y := newScale(f.X), newScale(f.Y)
-	some := false
+	hasPoints := false
 	for _, s := range f.Series {
 		for _, p := range s.Points {
-			if x.has(p.X) && y.has(p.Y) {
-				x.see(p.X)
-				y.see(p.Y)
-				some = true
+			if x.canPlot(p.X) && y.canPlot(p.Y) {
+				x.extendTo(p.X)
+				y.extendTo(p.Y)
+				hasPoints = true
 			}
 		}
 	}
-	if !some {
+	if !hasPoints {
 		return nil
 	}
-	height := max(size.Height-3, leastHeight) // without the line of the label, the axis and its numbers
-	y.fit(height, func(string) int { return 2 })
+	height := max(size.Height-3, minHeight) // without the line of the label, the axis and its numbers
+	y.chooseTicks(height, func(string) int { return 2 })
 	left, right := 0, 0
 	var rows []string
 	for _, t := range y.ticks {
@@ -113,21 +113,21 @@ func (f Figure) Draw(size Size) []string {
 	}
 	for _, s := range f.Series {
 		if s.Label != "" {
-			right = max(right, 1+min(tabular.Width(tabular.Clean(s.Label)), mostLabel))
+			right = max(right, 1+min(tabular.Width(tabular.Clean(s.Label)), maxLabelWidth))
 		}
 	}
-	width := max(size.Width-left-right-2, leastWidth)
-	x.fit(width, func(label string) int { return tabular.Width(label) + 2 })
+	width := max(size.Width-left-right-2, minWidth)
+	x.chooseTicks(width, func(label string) int { return tabular.Width(label) + 2 })
 
 	c := newCanvas(width, height)
 	labels := make([]label, 0, len(f.Series))
 	for i, s := range f.Series {
 		last := f.drawSeries(c, i, s, x, y)
 		if s.Label != "" && last >= 0 {
-			labels = append(labels, label{text: tabular.Shorten(tabular.Clean(s.Label), mostLabel), row: last, series: i})
+			labels = append(labels, label{text: tabular.Shorten(tabular.Clean(s.Label), maxLabelWidth), row: last, series: i})
 		}
 	}
-	beside := place(labels, height)
+	beside := placeLabels(labels, height)
 
 	lines := []string{strings.Repeat(" ", left+1) + tabular.Cut(tabular.Clean(f.Y.Label), width)}
 	for row := range height {
@@ -137,13 +137,13 @@ func (f Figure) Draw(size Size) []string {
 				number, edge = t.label, "┤"
 			}
 		}
-		line := tabular.Pad(number, left, true) + edge + c.line(row, size.Colour)
+		line := tabular.Pad(number, left, true) + edge + c.renderRow(row, size.Colour)
 		if l, ok := beside[row]; ok {
-			line += " " + paint(l.text, l.series, size.Colour)
+			line += " " + colorize(l.text, l.series, size.Colour)
 		}
 		lines = append(lines, strings.TrimRight(line, " "))
 	}
-	return append(lines, f.below(x, left, width)...)
+	return append(lines, f.xAxisLines(x, left, width)...)
 }
 
 // dotAt returns the index of the dot at a place from 0 to 1, in a row of so many dots.
@@ -156,22 +156,22 @@ func (f Figure) drawSeries(c *canvas, i int, s Series, x, y *scale) int {
 	last, joined := -1, false
 	var fromX, fromY int
 	for _, p := range s.Points {
-		if !x.has(p.X) || !y.has(p.Y) {
+		if !x.canPlot(p.X) || !y.canPlot(p.Y) {
 			joined = false
 			continue
 		}
-		px := dotAt(x.place(p.X), 2*c.width)
-		py := dotAt(1-y.place(p.Y), 4*c.height)
+		px := dotAt(x.position(p.X), 2*c.width)
+		py := dotAt(1-y.position(p.Y), 4*c.height)
 		switch {
 		case !s.Line, len(s.Points) == 1: // one dot is hard to see
 			px, py = min(px, 2*c.width-2), min(py, 4*c.height-2)
 			for _, d := range [][2]int{{0, 0}, {1, 0}, {0, 1}, {1, 1}} {
-				c.dot(px+d[0], py+d[1], i)
+				c.setDot(px+d[0], py+d[1], i)
 			}
 		case joined:
-			c.join(fromX, fromY, px, py, i)
+			c.drawLine(fromX, fromY, px, py, i)
 		default:
-			c.dot(px, py, i)
+			c.setDot(px, py, i)
 		}
 		fromX = px
 		fromY = py
@@ -181,8 +181,8 @@ func (f Figure) drawSeries(c *canvas, i int, s Series, x, y *scale) int {
 	return last
 }
 
-// below returns the lines below the canvas: the axis, its numbers and its label.
-func (f Figure) below(x *scale, left, width int) []string {
+// xAxisLines returns the lines below the canvas: the axis, its numbers and its label.
+func (f Figure) xAxisLines(x *scale, left, width int) []string {
 	axis := []rune(strings.Repeat("─", width))
 	numbers, end := strings.Builder{}, 0
 	for _, t := range x.ticks {
@@ -212,8 +212,8 @@ type label struct {
 	row, series int
 }
 
-// place gives each label a row of its own, as near as possible to the end of its series.
-func place(labels []label, height int) map[int]label {
+// placeLabels gives each label a row of its own, as near as possible to the end of its series.
+func placeLabels(labels []label, height int) map[int]label {
 	slices.SortStableFunc(labels, func(a, b label) int { return cmp.Compare(a.row, b.row) })
 	labels = labels[:min(len(labels), height)]
 	for i := range labels {
@@ -231,11 +231,11 @@ func place(labels []label, height int) map[int]label {
 	return rows
 }
 
-func paint(s string, series int, colour bool) string {
-	if !colour {
+func colorize(s string, series int, useColor bool) string {
+	if !useColor {
 		return s
 	}
-	return fmt.Sprintf("\x1b[38;5;%dm%s\x1b[0m", colours[series%len(colours)], s)
+	return fmt.Sprintf("\x1b[38;5;%dm%s\x1b[0m", terminalColors[series%len(terminalColors)], s)
 }
 
 // canvas is a grid of braille characters.
@@ -253,40 +253,40 @@ func newCanvas(width, height int) *canvas {
 	return c
 }
 
-// bits are the bits of a braille character's dots, by row and column.
-var bits = [4][2]uint8{{0x01, 0x08}, {0x02, 0x10}, {0x04, 0x20}, {0x40, 0x80}}
+// brailleBits are the bits of a braille character's dots, by row and column.
+var brailleBits = [4][2]uint8{{0x01, 0x08}, {0x02, 0x10}, {0x04, 0x20}, {0x40, 0x80}}
 
-func (c *canvas) dot(x, y, series int) {
+func (c *canvas) setDot(x, y, series int) {
 	if x < 0 || y < 0 || x >= 2*c.width || y >= 4*c.height {
 		return
 	}
 	at := y/4*c.width + x/2
-	c.dots[at] |= bits[y%4][x%2]
+	c.dots[at] |= brailleBits[y%4][x%2]
 	if c.series[at] < 0 {
 		c.series[at] = series
 	}
 }
 
-// join draws a line between two dots.
-func (c *canvas) join(x0, y0, x1, y1, series int) {
+// drawLine draws a line between two dots.
+func (c *canvas) drawLine(x0, y0, x1, y1, series int) {
 	steps := max(abs(x1-x0), abs(y1-y0), 1)
 	for i := range steps + 1 {
 		part := float64(i) / float64(steps)
-		c.dot(x0+int(math.Round(part*float64(x1-x0))), y0+int(math.Round(part*float64(y1-y0))), series)
+		c.setDot(x0+int(math.Round(part*float64(x1-x0))), y0+int(math.Round(part*float64(y1-y0))), series)
 	}
 }
 
 func abs(i int) int { return max(i, -i) }
 
-// line returns a row of the canvas.
-func (c *canvas) line(row int, colour bool) string {
+// renderRow returns a row of the canvas.
+func (c *canvas) renderRow(row int, useColor bool) string {
 	var b strings.Builder
 	for i := row * c.width; i < (row+1)*c.width; i++ {
 		switch {
 		case c.dots[i] == 0:
 			b.WriteByte(' ')
 		default:
-			b.WriteString(paint(string(rune(0x2800+int(c.dots[i]))), c.series[i], colour))
+			b.WriteString(colorize(string(rune(0x2800+int(c.dots[i]))), c.series[i], useColor))
 		}
 	}
 	return b.String()

@@ -21,52 +21,52 @@ const (
 	lineStep = 1.2 // line height of names, relative to the font size
 )
 
-// left is the room that the names of the rows take.
-func (f Images) left(p *page, width vg.Length) vg.Length {
+// rowLabelWidth is the room that the names of the rows take.
+func (f Images) rowLabelWidth(p *page, width vg.Length) vg.Length {
 	left := vg.Length(0)
 	for _, name := range f.Rows {
 		for line := range strings.SplitSeq(name, "\n") {
-			left = max(left, p.room(line))
+			left = max(left, p.textWidth(line))
 		}
 	}
 	return min(left, width/4)
 }
 
-// tall returns the height of a row: the height of its tallest picture, or of its name. left is the width of the
+// rowHeight returns the height of a row: the height of its tallest picture, or of its name. left is the width of the
 // row names, and width is the width of a column.
-func (f Images) tall(p *page, row int, left, width vg.Length) vg.Length {
-	most := vg.Length(0)
+func (f Images) rowHeight(p *page, row int, left, width vg.Length) vg.Length {
+	height := vg.Length(0)
 	if row < len(f.Rows) {
-		most = p.font * lineStep * vg.Length(len(p.wrap(f.Rows[row], left)))
+		height = p.fontSize * lineStep * vg.Length(len(p.wrap(f.Rows[row], left)))
 	}
 	for _, img := range f.Cells[row] {
 		if img != nil && !img.Bounds().Empty() {
-			most = max(most, width*vg.Length(img.Bounds().Dy())/vg.Length(img.Bounds().Dx()))
+			height = max(height, width*vg.Length(img.Bounds().Dy())/vg.Length(img.Bounds().Dx()))
 		}
 	}
-	return most
+	return height
 }
 
-// top is the room that the names of the columns take.
-func (f Images) top(p *page, column vg.Length) vg.Length {
+// headerHeight is the room that the names of the columns take.
+func (f Images) headerHeight(p *page, column vg.Length) vg.Length {
 	lines := 0
 	for _, name := range f.Columns {
 		lines = max(lines, len(p.wrap(name, column)))
 	}
-	return p.font * (lineStep*vg.Length(lines) + 0.4)
+	return p.fontSize * (lineStep*vg.Length(lines) + 0.4)
 }
 
-// columns returns the width of the row names, the start of the first column, and the width of a column.
-func (f Images) columns(p *page, width vg.Length) (left, from, column vg.Length) {
-	left = f.left(p, width)
+// columnLayout returns the width of the row names, the start of the first column, and the width of a column.
+func (f Images) columnLayout(p *page, width vg.Length) (left, from, column vg.Length) {
+	left = f.rowLabelWidth(p, width)
 	if left > 0 {
-		from = left + p.font*0.8
+		from = left + p.fontSize*0.8
 	}
 	return left, from, (width-from+gap)/vg.Length(max(len(f.Columns), 1)) - gap
 }
 
 // Width returns the width of a page, in points, on which no picture is much larger than its pixels allow. It is most at most.
-func (f Images) Width(most float64) float64 {
+func (f Images) Width(limit float64) float64 {
 	column := 150.0 // so that tiny pictures can be recognised
 	for _, row := range f.Cells {
 		for _, img := range row {
@@ -75,50 +75,50 @@ func (f Images) Width(most float64) float64 {
 			}
 		}
 	}
-	return min(most, column*float64(max(len(f.Columns), 1)))
+	return min(limit, column*float64(max(len(f.Columns), 1)))
 }
 
 func (f Images) height(size Page) float64 {
-	p := &page{font: vg.Length(size.Font)}
-	left, _, column := f.columns(p, vg.Length(size.Width)-2*edge)
-	total := f.top(p, column) + 2*edge
+	p := &page{fontSize: vg.Length(size.Font)}
+	left, _, column := f.columnLayout(p, vg.Length(size.Width)-2*pageMargin)
+	total := f.headerHeight(p, column) + 2*pageMargin
 	for i := range f.Cells {
-		total += f.tall(p, i, left, column) + gap
+		total += f.rowHeight(p, i, left, column) + gap
 	}
 	return float64(total)
 }
 
 func (f Images) paint(p *page) bool {
 	width := p.Max.X - p.Min.X
-	left, from, column := f.columns(p, width)
+	left, from, column := f.columnLayout(p, width)
 	for i, name := range f.Columns {
 		middle := p.Min.X + from + vg.Length(i)*(column+gap) + column/2
-		p.lines(name, column, vg.Point{X: middle, Y: p.Max.Y - p.font}, -0.5)
+		p.drawWrappedText(name, column, vg.Point{X: middle, Y: p.Max.Y - p.fontSize}, -0.5)
 	}
-	some, y := false, p.Max.Y-f.top(p, column)
+	drawn, y := false, p.Max.Y-f.headerHeight(p, column)
 	for i, row := range f.Cells {
-		tall := f.tall(p, i, left, column)
+		rowHeight := f.rowHeight(p, i, left, column)
 		if i < len(f.Rows) {
-			p.lines(f.Rows[i], left, vg.Point{X: p.Min.X, Y: y - p.font}, 0)
+			p.drawWrappedText(f.Rows[i], left, vg.Point{X: p.Min.X, Y: y - p.fontSize}, 0)
 		}
 		for j, img := range row {
 			if img == nil || img.Bounds().Empty() {
 				continue
 			}
-			some = true
+			drawn = true
 			x := p.Min.X + from + vg.Length(j)*(column+gap)
-			own := column * vg.Length(img.Bounds().Dy()) / vg.Length(img.Bounds().Dx())
-			p.DrawImage(vg.Rectangle{Min: vg.Point{X: x, Y: y - own}, Max: vg.Point{X: x + column, Y: y}}, img)
+			height := column * vg.Length(img.Bounds().Dy()) / vg.Length(img.Bounds().Dx())
+			p.DrawImage(vg.Rectangle{Min: vg.Point{X: x, Y: y - height}, Max: vg.Point{X: x + column, Y: y}}, img)
 		}
-		y -= tall + gap
+		y -= rowHeight + gap
 	}
-	return some
+	return drawn
 }
 
-// lines writes the lines of a name below each other, the first at the point.
-func (p *page) lines(name string, width vg.Length, at vg.Point, align float64) {
+// drawWrappedText writes the lines of a name below each other, the first at the point.
+func (p *page) drawWrappedText(name string, width vg.Length, at vg.Point, align float64) {
 	for _, line := range p.wrap(name, width) {
-		p.write(p.shorten(line, width), at, ink, align, 0)
-		at.Y -= p.font * lineStep
+		p.drawText(p.shorten(line, width), at, black, align, 0)
+		at.Y -= p.fontSize * lineStep
 	}
 }

@@ -17,8 +17,8 @@ import (
 	"unicode/utf16"
 )
 
-// some are a figure of each kind.
-func some() map[string]Drawing {
+// sampleDrawings are a figure of each kind.
+func sampleDrawings() map[string]Drawing {
 	names := Axis{Label: "opt", Names: []string{"adam", "<b>sgd</b>", "a very long name of a method that nobody has room for"}}
 	return map[string]Drawing{
 		"curves": Figure{
@@ -58,7 +58,7 @@ func TestParallelLinesReachObjective(t *testing.T) {
 }
 
 func TestWrite(t *testing.T) {
-	for kind, d := range some() {
+	for kind, d := range sampleDrawings() {
 		for _, format := range Formats() {
 			var b bytes.Buffer
 			if drawn, err := Write(&b, d, format, Column); err != nil || !drawn {
@@ -122,8 +122,8 @@ func TestLettersOfPDF(t *testing.T) {
 
 // Letters that the font lacks have room in an SVG, where the viewer's fonts have them, and are boxes elsewhere.
 func TestLettersThatTheFontLacks(t *testing.T) {
-	if p := (&page{font: 8}); p.room("内存") != 2*p.font {
-		t.Errorf("two wide letters have %v points of room, want %v", p.room("内存"), 2*p.font)
+	if p := (&page{fontSize: 8}); p.textWidth("内存") != 2*p.fontSize {
+		t.Errorf("two wide letters have %v points of room, want %v", p.textWidth("内存"), 2*p.fontSize)
 	}
 	drawn := func(name string) string {
 		var b bytes.Buffer
@@ -255,7 +255,7 @@ func TestLongNamesHaveRoom(t *testing.T) {
 		size := Column
 		size.Height = curves.height(size)
 		blank := blankPage(size)
-		if room := curves.legend(blank) - blank.Min.Y; float64(room) < size.Width/2 {
+		if room := curves.drawLegend(blank) - blank.Min.Y; float64(room) < size.Width/2 {
 			t.Fatalf("the legend %q leaves the curves %v of %v points", names, room, size.Height)
 		}
 	}
@@ -278,21 +278,21 @@ func TestManyPointsMakeNoLargeFile(t *testing.T) {
 
 // TestLongText: a label is cut to its room, whatever its length. Measuring all of it again for each letter would take hours.
 func TestLongText(t *testing.T) {
-	p := &page{font: 8}
+	p := &page{fontSize: 8}
 	label := p.shorten(strings.Repeat("words ", 1_000_000), 100)
-	if !strings.HasPrefix(label, "words words") || !strings.HasSuffix(label, "…") || p.room(label) > 100 || p.room(label) < 80 {
-		t.Errorf("the label %q takes %v of 100 points", label, p.room(label))
+	if !strings.HasPrefix(label, "words words") || !strings.HasSuffix(label, "…") || p.textWidth(label) > 100 || p.textWidth(label) < 80 {
+		t.Errorf("the label %q takes %v of 100 points", label, p.textWidth(label))
 	}
 }
 
 func TestRowsHaveDistinctLabels(t *testing.T) {
-	p := &page{font: 8}
+	p := &page{fontSize: 8}
 	for _, labels := range [][]string{
 		{"sentence-transformers/all-MiniLM-L6-v2", "sentence-transformers/all-MiniLM-L12-v2"},
 		{"gelu_new, adamw_torch_fused, 32", "gelu_new, adamw_torch_fused, 64"},
 	} {
 		short := shortenRows(labels, 70, p.shorten)
-		if short[0] == short[1] || max(p.room(short[0]), p.room(short[1])) > 70 {
+		if short[0] == short[1] || max(p.textWidth(short[0]), p.textWidth(short[1])) > 70 {
 			t.Errorf("the labels %q are alike or too wide", short)
 		}
 	}

@@ -15,8 +15,8 @@ type Parallel struct {
 	Less  bool        // smaller numbers on the last axis are better
 }
 
-// mostLines limits the lines of a parallel plot, because more lines cannot be distinguished.
-const mostLines = 2000
+// maxLines limits the lines of a parallel plot, because more lines cannot be distinguished.
+const maxLines = 2000
 
 // Axes returns how many axes of a parallel plot have room for their numbers.
 func (p Page) Axes() int { return int(p.Width / (4.5 * p.Font)) }
@@ -29,28 +29,28 @@ func (f Parallel) paint(p *page) bool {
 	for i, axis := range f.Axes {
 		scales[i] = newScale(axis)
 		for _, line := range f.Lines {
-			if scales[i].has(line[i]) {
-				scales[i].see(line[i])
+			if scales[i].canPlot(line[i]) {
+				scales[i].extendTo(line[i])
 			}
 		}
 	}
-	lines := slices.DeleteFunc(slices.Clone(f.Lines), func(l []float64) bool { return !scales[last].has(l[last]) })
+	lines := slices.DeleteFunc(slices.Clone(f.Lines), func(l []float64) bool { return !scales[last].canPlot(l[last]) })
 	if len(lines) == 0 || last < 1 {
 		return false
 	}
-	left := p.Min.X + p.font*0.3
-	right := p.Max.X - p.font*0.3
-	top, bottom := p.Max.Y-p.font*2.9, p.Min.Y+p.font*1.2
+	left := p.Min.X + p.fontSize*0.3
+	right := p.Max.X - p.fontSize*0.3
+	top, bottom := p.Max.Y-p.fontSize*2.9, p.Min.Y+p.fontSize*1.2
 	for _, s := range scales {
-		s.fit(int(top-bottom), func(string) int { return int(p.font * 2) })
+		s.chooseTicks(int(top-bottom), func(string) int { return int(p.fontSize * 2) })
 	}
 	room := vg.Length(0) // of the numbers beside the last axis
 	for _, t := range scales[last].ticks {
-		room = max(room, p.room(t.label))
+		room = max(room, p.textWidth(t.label))
 	}
-	right -= min(room+p.font*0.4, (right-left)/4)
+	right -= min(room+p.fontSize*0.4, (right-left)/4)
 	across := func(i int) vg.Length { return left + (right-left)*vg.Length(i)/vg.Length(last) }
-	inset := p.font * 0.5 // from the ends of an axis to its least and its largest value
+	inset := p.fontSize * 0.5 // from the ends of an axis to its least and its largest value
 	upTo := func(place float64) vg.Length { return bottom + inset + (top-bottom-2*inset)*vg.Length(place) }
 
 	// The best lines are drawn last, above the others. If there are too many lines, the best are drawn, and
@@ -61,64 +61,64 @@ func (f Parallel) paint(p *page) bool {
 		}
 		return cmp.Compare(a[last], b[last])
 	})
-	every := (len(lines) + mostLines - 1) / mostLines
+	every := (len(lines) + maxLines - 1) / maxLines
 	thick := vg.Length(0.9)
 	if len(lines) > 100 {
 		thick = 0.5
 	}
 	for n, line := range lines {
-		if n%every != 0 && n < len(lines)-mostLines/10 {
+		if n%every != 0 && n < len(lines)-maxLines/10 {
 			continue
 		}
-		good := scales[last].place(line[last])
+		good := scales[last].position(line[last])
 		if f.Less {
 			good = 1 - good
 		}
 		var points []vg.Point
 		for i, v := range line {
 			s := scales[i]
-			if !s.has(v) { // the line passes below the axis, because a crossing would suggest a value
-				points = append(points, vg.Point{X: across(i), Y: bottom - p.font})
+			if !s.canPlot(v) { // the line passes below the axis, because a crossing would suggest a value
+				points = append(points, vg.Point{X: across(i), Y: bottom - p.fontSize})
 				continue
 			}
 			// Lines through names or few numbers would lie on top of each other, so each line is shifted a little.
 			aside := vg.Length(0)
 			if i < last && (len(f.Axes[i].Names) > 0 || len(f.Axes[i].Marks) > 0) {
-				aside = p.font * vg.Length(good-0.5) * 0.8
+				aside = p.fontSize * vg.Length(good-0.5) * 0.8
 			}
-			points = append(points, vg.Point{X: across(i), Y: upTo(s.place(v)) + aside})
+			points = append(points, vg.Point{X: across(i), Y: upTo(s.position(v)) + aside})
 		}
-		p.line(shade(0.95*(1-good)), thick, nil, points...)
+		p.drawLine(viridisAt(0.95*(1-good)), thick, nil, points...)
 	}
 	for i, s := range scales {
-		p.line(ink, 0.6, nil, vg.Point{X: across(i), Y: bottom}, vg.Point{X: across(i), Y: top})
+		p.drawLine(black, 0.6, nil, vg.Point{X: across(i), Y: bottom}, vg.Point{X: across(i), Y: top})
 		for _, t := range s.ticks {
 			at := vg.Point{X: across(i), Y: upTo(t.at)}
-			p.line(ink, 0.6, nil, at, vg.Point{X: at.X + 2, Y: at.Y})
+			p.drawLine(black, 0.6, nil, at, vg.Point{X: at.X + 2, Y: at.Y})
 			label := t.label
 			if len(s.Names) > 0 {
-				label = s.Names[s.index(t)]
+				label = s.Names[s.nameIndex(t)]
 			}
-			widest := (right-left)/vg.Length(last) - p.font
+			widest := (right-left)/vg.Length(last) - p.fontSize
 			if i == last {
 				widest = p.Max.X - at.X - 3
 			}
 			label = p.shorten(label, widest)
-			p.box(faint(white, 0.75), at.X+2.5, at.Y-p.font*0.45, at.X+3.5+p.room(label), at.Y+p.font*0.45)
-			p.write(label, vg.Point{X: at.X + 3, Y: at.Y}, ink, 0, -0.37)
+			p.fillRect(withOpacity(white, 0.75), at.X+2.5, at.Y-p.fontSize*0.45, at.X+3.5+p.textWidth(label), at.Y+p.fontSize*0.45)
+			p.drawText(label, vg.Point{X: at.X + 3, Y: at.Y}, black, 0, -0.37)
 		}
 	}
-	f.names(p, across)
+	f.drawAxisNames(p, across)
 	return true
 }
 
-// names writes the names above the axes, in two rows, so that neighbours do not touch. A name ends before the next one in its row.
-func (f Parallel) names(p *page, across func(i int) vg.Length) {
+// drawAxisNames writes the names above the axes, in two rows, so that neighbours do not touch. A name ends before the next one in its row.
+func (f Parallel) drawAxisNames(p *page, across func(i int) vg.Length) {
 	type span struct{ from, to vg.Length }
 	last := len(f.Axes) - 1
 	spans := make([]span, len(f.Axes))
 	for i := range f.Axes {
-		room := min(p.room(f.Axes[i].Label), 2*(across(1)-across(0))-p.font)
+		room := min(p.textWidth(f.Axes[i].Label), 2*(across(1)-across(0))-p.fontSize)
 		from := min(max(across(i)-room/2, p.Min.X), p.Max.X-room)
 		spans[i] = span{from, from + room}
 	}
@@ -126,10 +126,10 @@ func (f Parallel) names(p *page, across func(i int) vg.Length) {
 		s := &spans[i]
 		x, align := (s.from+s.to)/2, -0.5
 		if i == 0 && last >= 2 {
-			s.to = min(s.to, spans[2].from-p.font/2)
+			s.to = min(s.to, spans[2].from-p.fontSize/2)
 		}
 		if i == last && last >= 2 {
-			s.from = max(s.from, spans[i-2].to+p.font/2)
+			s.from = max(s.from, spans[i-2].to+p.fontSize/2)
 		}
 		switch i {
 		case 0:
@@ -138,6 +138,6 @@ func (f Parallel) names(p *page, across func(i int) vg.Length) {
 			x, align = s.to, -1
 		}
 		row := vg.Length(1 + 1.1*float64(i%2))
-		p.write(p.shorten(f.Axes[i].Label, s.to-s.from+0.1), vg.Point{X: x, Y: p.Max.Y - row*p.font}, ink, align, 0)
+		p.drawText(p.shorten(f.Axes[i].Label, s.to-s.from+0.1), vg.Point{X: x, Y: p.Max.Y - row*p.fontSize}, black, align, 0)
 	}
 }

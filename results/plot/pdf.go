@@ -18,12 +18,12 @@ import (
 // pdfCanvas draws a page of a PDF. It replaces the canvas of gonum/plot, which writes every letter as one byte, so that … and λ
 // are wrong, and which embeds the whole font.
 type pdfCanvas struct {
-	doc           *fpdf.Fpdf
-	width, height vg.Length
-	line          vg.Length       // the width of lines
-	before        []vg.Length     // the widths that Pop goes back to
-	fonts         map[string]bool // that the document has
-	images        int
+	doc             *fpdf.Fpdf
+	width, height   vg.Length
+	lineWidth       vg.Length       // the width of lines
+	savedLineWidths []vg.Length     // the widths that Pop goes back to
+	fonts           map[string]bool // that the document has
+	images          int
 }
 
 func newPDF(width, height vg.Length) *pdfCanvas {
@@ -45,12 +45,14 @@ var epoch = time.Unix(0, 0).UTC()
 // Size returns the width and the height of the page.
 func (c *pdfCanvas) Size() (width, height vg.Length) { return c.width, c.height }
 
-// at is a point of the page as the document counts: from the upper edge.
-func (c *pdfCanvas) at(p vg.Point) (x, y float64) { return p.X.Points(), (c.height - p.Y).Points() }
+// toPDFCoordinates is a point of the page as the document counts: from the upper edge.
+func (c *pdfCanvas) toPDFCoordinates(p vg.Point) (x, y float64) {
+	return p.X.Points(), (c.height - p.Y).Points()
+}
 
 // SetLineWidth is part of [vg.Canvas], as are the methods below.
 func (c *pdfCanvas) SetLineWidth(width vg.Length) {
-	c.line = width
+	c.lineWidth = width
 	c.doc.SetLineWidth(width.Points())
 }
 
@@ -85,18 +87,18 @@ func (c *pdfCanvas) Translate(by vg.Point) { c.doc.TransformTranslate(by.X.Point
 func (c *pdfCanvas) Scale(x, y float64) { c.doc.TransformScale(100*x, 100*y, 0, c.height.Points()) }
 
 func (c *pdfCanvas) Push() {
-	c.before = append(c.before, c.line)
+	c.savedLineWidths = append(c.savedLineWidths, c.lineWidth)
 	c.doc.TransformBegin()
 }
 
 func (c *pdfCanvas) Pop() {
 	c.doc.TransformEnd()
-	last := len(c.before) - 1
-	c.line, c.before = c.before[last], c.before[:last]
+	last := len(c.savedLineWidths) - 1
+	c.lineWidth, c.savedLineWidths = c.savedLineWidths[last], c.savedLineWidths[:last]
 }
 
 func (c *pdfCanvas) Stroke(path vg.Path) {
-	if c.line > 0 {
+	if c.lineWidth > 0 {
 		c.draw(path, "D")
 	}
 }
@@ -105,7 +107,7 @@ func (c *pdfCanvas) Fill(path vg.Path) { c.draw(path, "F") }
 
 func (c *pdfCanvas) draw(path vg.Path, how string) {
 	for _, part := range path {
-		x, y := c.at(part.Pos)
+		x, y := c.toPDFCoordinates(part.Pos)
 		switch part.Type {
 		case vg.MoveComp:
 			c.doc.MoveTo(x, y)
@@ -115,8 +117,8 @@ func (c *pdfCanvas) draw(path vg.Path, how string) {
 			r, from := part.Radius.Points(), part.Start*180/math.Pi
 			c.doc.ArcTo(x, y, r, r, 0, from, from+part.Angle*180/math.Pi)
 		case vg.CurveComp:
-			x0, y0 := c.at(part.Control[0])
-			x1, y1 := c.at(part.Control[len(part.Control)-1])
+			x0, y0 := c.toPDFCoordinates(part.Control[0])
+			x1, y1 := c.toPDFCoordinates(part.Control[len(part.Control)-1])
 			c.doc.CurveBezierCubicTo(x0, y0, x1, y1, x, y)
 		case vg.CloseComp:
 			c.doc.ClosePath()
@@ -139,7 +141,7 @@ func (c *pdfCanvas) FillString(face font.Face, at vg.Point, text string) {
 		c.fonts[name] = true
 	}
 	c.doc.SetFont(name, "", face.Font.Size.Points())
-	x, y := c.at(at)
+	x, y := c.toPDFCoordinates(at)
 	c.doc.Text(x, y, text)
 }
 
@@ -152,7 +154,7 @@ func (c *pdfCanvas) DrawImage(at vg.Rectangle, img image.Image) {
 	c.images++
 	name, options := fmt.Sprint(c.images), fpdf.ImageOptions{ImageType: "png"}
 	c.doc.RegisterImageOptionsReader(name, options, &b)
-	x, y := c.at(vg.Point{X: at.Min.X, Y: at.Max.Y})
+	x, y := c.toPDFCoordinates(vg.Point{X: at.Min.X, Y: at.Max.Y})
 	c.doc.ImageOptions(name, x, y, at.Size().X.Points(), at.Size().Y.Points(), false, options, 0, "")
 }
 

@@ -23,8 +23,8 @@ type tick struct {
 
 func newScale(a Axis) *scale { return &scale{Axis: a, low: math.Inf(1), high: math.Inf(-1)} }
 
-// has reports whether the value has a place on the axis.
-func (s *scale) has(v float64) bool {
+// canPlot reports whether the value has a place on the axis.
+func (s *scale) canPlot(v float64) bool {
 	return isFinite(v) && (!s.Log || v > 0)
 }
 
@@ -37,27 +37,27 @@ func (s *scale) coordinate(v float64) float64 {
 	return v
 }
 
-// see widens the axis to the value.
-func (s *scale) see(v float64) {
+// extendTo widens the axis to the value.
+func (s *scale) extendTo(v float64) {
 	c := s.coordinate(v)
 	s.low, s.high = min(s.low, c), max(s.high, c)
 }
 
-func (s *scale) place(v float64) float64 {
+func (s *scale) position(v float64) float64 {
 	return s.coordinate(v)/(s.high-s.low) - s.low/(s.high-s.low)
 }
 
-// fit chooses the ticks of an axis with so many cells. room returns how many cells a label needs.
-func (s *scale) fit(cells int, room func(label string) int) {
+// chooseTicks chooses the ticks of an axis with so many cells. room returns how many cells a label needs.
+func (s *scale) chooseTicks(cells int, labelSize func(label string) int) {
 	if len(s.Names) > 0 {
 		s.low, s.high = -0.5, float64(len(s.Names))-0.5
-		beside := room("") < room("0") // else they stand above each other, and have the same room
+		beside := labelSize("") < labelSize("0") // else they stand above each other, and have the same room
 		for i, name := range s.Names {
 			name = tabular.Clean(name)
 			if beside {
 				name = tabular.Shorten(name, max(cells/len(s.Names)-1, 1))
 			}
-			s.ticks = append(s.ticks, tick{s.place(float64(i)), name})
+			s.ticks = append(s.ticks, tick{s.position(float64(i)), name})
 		}
 		return
 	}
@@ -66,19 +66,19 @@ func (s *scale) fit(cells int, room func(label string) int) {
 		if s.Log {
 			only = math.Pow(10, only)
 		}
-		s.ticks = []tick{{0.5, number(rounded(only), -1, true)}}
+		s.ticks = []tick{{0.5, formatTick(roundToFourDigits(only), -1, true)}}
 		margin := max(math.Abs(s.low)/2, 0.5)
 		s.low, s.high = s.low-margin, s.high+margin
 		return
 	}
-	if s.marked(cells, room) {
+	if s.tryTicksAtMarks(cells, labelSize) {
 		return
 	}
-	for most := 7; most >= 1; most-- {
-		s.ticks = s.spaced(most)
+	for maxTicks := 7; maxTicks >= 1; maxTicks-- {
+		s.ticks = s.roundTicks(maxTicks)
 		taken := 0
 		for _, t := range s.ticks {
-			taken += room(t.label)
+			taken += labelSize(t.label)
 		}
 		if taken <= cells {
 			return
@@ -86,13 +86,13 @@ func (s *scale) fit(cells int, room func(label string) int) {
 	}
 }
 
-// marked puts ticks at Marks, and reports whether there is room for all of them.
-func (s *scale) marked(cells int, room func(label string) int) bool {
+// tryTicksAtMarks puts ticks at Marks, and reports whether there is room for all of them.
+func (s *scale) tryTicksAtMarks(cells int, labelSize func(label string) int) bool {
 	end := math.Inf(-1)
-	labels := numerals(s.Marks, func(v float64, plain bool) string { return number(rounded(v), -1, plain) })
+	labels := distinctTickLabels(s.Marks, func(v float64, plain bool) string { return formatTick(roundToFourDigits(v), -1, plain) })
 	for i, v := range s.Marks {
 		label := labels[i]
-		at, half := s.place(v), float64(room(label))/float64(cells)/2
+		at, half := s.position(v), float64(labelSize(label))/float64(cells)/2
 		if at-half < end {
 			s.ticks = nil
 			return false
@@ -102,9 +102,9 @@ func (s *scale) marked(cells int, room func(label string) int) bool {
 	return len(s.Marks) > 0
 }
 
-// numerals writes numbers with an exponent where that is shorter, unless it makes two of them look alike: 20240115 and 20240116 are two
+// distinctTickLabels writes numbers with an exponent where that is shorter, unless it makes two of them look alike: 20240115 and 20240116 are two
 // seeds.
-func numerals(numbers []float64, write func(v float64, plain bool) string) []string {
+func distinctTickLabels(numbers []float64, write func(v float64, plain bool) string) []string {
 	list := make([]string, len(numbers))
 	for _, plain := range []bool{false, true} {
 		seen := map[string]bool{}
@@ -119,8 +119,8 @@ func numerals(numbers []float64, write func(v float64, plain bool) string) []str
 	return list
 }
 
-// rounded returns the number with four significant digits. Integers stay as they are.
-func rounded(v float64) float64 {
+// roundToFourDigits returns the number with four significant digits. Integers stay as they are.
+func roundToFourDigits(v float64) float64 {
 	if v == math.Trunc(v) {
 		return v
 	}
@@ -128,20 +128,20 @@ func rounded(v float64) float64 {
 	return short
 }
 
-// spaced returns ticks at round numbers, about as many as most.
-func (s *scale) spaced(most int) (ticks []tick) {
+// roundTicks returns ticks at round numbers, about as many as most.
+func (s *scale) roundTicks(maxTicks int) (ticks []tick) {
 	if s.Log && s.high-s.low >= 1 {
-		every := math.Ceil((s.high - s.low) / float64(most))
+		every := math.Ceil((s.high - s.low) / float64(maxTicks))
 		for _, parts := range [][]float64{{1}, {1, 2, 5}} { // one label would not show the scale of the axis
 			ticks = nil
 			for e := math.Floor(s.low); e <= s.high+1e-9; e += every {
 				for _, part := range parts {
 					if at := e + math.Log10(part); at >= s.low-1e-9 && at <= s.high+1e-9 {
-						ticks = append(ticks, tick{(at - s.low) / (s.high - s.low), number(rounded(part*math.Pow(10, e)), -1, false)})
+						ticks = append(ticks, tick{(at - s.low) / (s.high - s.low), formatTick(roundToFourDigits(part*math.Pow(10, e)), -1, false)})
 					}
 				}
 			}
-			if len(ticks) > 1 || most < 3 {
+			if len(ticks) > 1 || maxTicks < 3 {
 				break
 			}
 		}
@@ -151,7 +151,7 @@ func (s *scale) spaced(most int) (ticks []tick) {
 	if s.Log {
 		low, high = math.Pow(10, low), math.Pow(10, high)
 	}
-	rough := high/float64(most) - low/float64(most)
+	rough := high/float64(maxTicks) - low/float64(maxTicks)
 	step := math.Pow(10, math.Floor(math.Log10(rough)))
 	for _, times := range []float64{1, 2, 5, 10} {
 		if step*times >= rough*(1-1e-9) {
@@ -164,17 +164,17 @@ func (s *scale) spaced(most int) (ticks []tick) {
 	}
 	decimals := max(0, -int(math.Floor(math.Log10(step)+1e-9)))
 	var values []float64
-	for i := math.Ceil(low/step - 1e-9); i <= high/step+1e-9 && len(values) <= most; i++ {
+	for i := math.Ceil(low/step - 1e-9); i <= high/step+1e-9 && len(values) <= maxTicks; i++ {
 		values = append(values, i*step)
 	}
-	for i, label := range numerals(values, func(v float64, plain bool) string { return number(v, decimals, plain) }) {
-		ticks = append(ticks, tick{s.place(values[i]), label})
+	for i, label := range distinctTickLabels(values, func(v float64, plain bool) string { return formatTick(v, decimals, plain) }) {
+		ticks = append(ticks, tick{s.position(values[i]), label})
 	}
 	return ticks
 }
 
-// number formats a tick's number. It has so many decimals unless it needs an exponent. A plain number has one only beyond 1e15.
-func number(v float64, decimals int, plain bool) string {
+// formatTick formats a tick's number. It has so many decimals unless it needs an exponent. A plain number has one only beyond 1e15.
+func formatTick(v float64, decimals int, plain bool) string {
 	if v == 0 {
 		return "0"
 	}

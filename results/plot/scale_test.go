@@ -11,9 +11,9 @@ import (
 // power of ten has labels beside it.
 func TestLogarithmicAxisHasSeveralLabels(t *testing.T) {
 	s := newScale(Axis{Log: true})
-	s.see(4)
-	s.see(60)
-	s.fit(100, func(label string) int { return len(label) + 2 })
+	s.extendTo(4)
+	s.extendTo(60)
+	s.chooseTicks(100, func(label string) int { return len(label) + 2 })
 	var labels []string
 	for _, t := range s.ticks {
 		labels = append(labels, t.label)
@@ -39,9 +39,9 @@ func TestLabelsOfAxes(t *testing.T) {
 		} else if strings.HasPrefix(want, "1.02") {
 			low, high = 1.01e7, 1.09e7
 		}
-		s.see(low)
-		s.see(high)
-		s.fit(40, func(label string) int { return tabular.Width(label) + 2 })
+		s.extendTo(low)
+		s.extendTo(high)
+		s.chooseTicks(40, func(label string) int { return tabular.Width(label) + 2 })
 		var labels []string
 		for _, tick := range s.ticks {
 			labels = append(labels, tick.label)

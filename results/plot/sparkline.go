@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-const levels = "▁▂▃▄▅▆▇█"
+const sparkLevels = "▁▂▃▄▅▆▇█"
 
 // Spark draws a curve in one line of text, at most width characters long. Its characters range from the least
 // to the greatest value. Each character stands for the mean of its points, and is a space if none of them is a
@@ -14,14 +14,14 @@ func Spark(points []Point, width int) string {
 	low, high := math.Inf(1), math.Inf(-1)
 	first := math.Inf(1)
 	last := math.Inf(-1)
-	some := 0
+	finiteCount := 0
 	for _, p := range points {
 		first, last = min(first, p.X), max(last, p.X)
 		if isFinite(p.Y) {
-			some++
+			finiteCount++
 		}
 	}
-	if some < 2 || first == last {
+	if finiteCount < 2 || first == last {
 		return ""
 	}
 	width = min(width, len(points))
@@ -40,7 +40,7 @@ func Spark(points []Point, width int) string {
 		}
 	}
 	var b strings.Builder
-	steps := []rune(levels)
+	steps := []rune(sparkLevels)
 	for i, n := range counts {
 		switch {
 		case n == 0:

@@ -19,8 +19,8 @@ type Document struct {
 
 func (d *Document) add(blocks ...any) { d.Blocks = append(d.Blocks, blocks...) }
 
-// fileName returns the wanted name, with a number if another picture has the same name.
-func (d *Document) fileName(wanted string) string {
+// uniqueFileName returns the wanted name, with a number if another picture has the same name.
+func (d *Document) uniqueFileName(wanted string) string {
 	wanted = cmp.Or(sweeps.AsName(wanted), "picture")
 	name := wanted
 	for n := 2; d.files[strings.ToLower(name)]; n++ {

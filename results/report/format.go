@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-// times counts things: 1 trial, 2 trials.
-func times[N int | int64 | float64](n N, unit string) string {
+// pluralize counts things: 1 trial, 2 trials.
+func pluralize[N int | int64 | float64](n N, unit string) string {
 	if n == 1 {
 		return "1 " + unit
 	}
 	return fmt.Sprintf("%v %ss", n, unit)
 }
 
-// length formats a duration, with about three digits.
-func length(d time.Duration) string {
+// formatDuration formats a duration, with about three digits.
+func formatDuration(d time.Duration) string {
 	switch {
 	case d <= 0:
 		return "–"
@@ -28,8 +28,8 @@ func length(d time.Duration) string {
 	}
 }
 
-// period formats the time between two times, in UTC.
-func period(from, to time.Time) string {
+// formatPeriod formats the time between two times, in UTC.
+func formatPeriod(from, to time.Time) string {
 	const day, minute = "2006-01-02", "15:04"
 	from, to = from.UTC(), to.UTC()
 	if from.Format(day) == to.Format(day) {
@@ -57,7 +57,7 @@ func (t *tally) add(name string) {
 	}
 }
 
-const mostNames = 10 // that are listed
+const maxNames = 10 // that are listed
 
 // text lists the names, with their counts if there are several names.
 func (t *tally) text(unit string) string {
@@ -65,10 +65,10 @@ func (t *tally) text(unit string) string {
 		return strings.Join(t.names, "")
 	}
 	var parts []string
-	for _, name := range t.names[:min(len(t.names), mostNames)] {
-		parts = append(parts, fmt.Sprintf("%s (%s)", name, times(t.count[name], unit)))
+	for _, name := range t.names[:min(len(t.names), maxNames)] {
+		parts = append(parts, fmt.Sprintf("%s (%s)", name, pluralize(t.count[name], unit)))
 	}
-	if left := len(t.names) - mostNames; left > 0 {
+	if left := len(t.names) - maxNames; left > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", left))
 	}
 	return strings.Join(parts, ", ")

@@ -17,7 +17,7 @@ import (
 var pageSource string
 
 var page = template.Must(template.New("page").Funcs(template.FuncMap{
-	"kind": kindOf, "source": source, "clean": tabular.Clean, "prose": prose, "lines": linesOf, "class": verdictClass,
+	"kind": kindOf, "source": dataURL, "clean": tabular.Clean, "prose": proseToHTML, "lines": linesOf, "class": verdictClass,
 	"right": func(t Table, column int) bool { return column < len(t.Right) && t.Right[column] },
 }).Parse(pageSource))
 
@@ -31,8 +31,8 @@ func kindOf(block any) string {
 
 var backquoted = regexp.MustCompile("`([^`]+)`")
 
-// prose escapes a text, and marks the parts in backquotes as code.
-func prose(text string) template.HTML {
+// proseToHTML escapes a text, and marks the parts in backquotes as code.
+func proseToHTML(text string) template.HTML {
 	escaped := template.HTMLEscapeString(tabular.Clean(text))
 	return template.HTML(backquoted.ReplaceAllString(escaped, "<code>$1</code>")) //nolint:gosec // escaped above
 }
@@ -42,10 +42,10 @@ func verdictClass(v claims.Verdict) string { return strings.ReplaceAll(string(v)
 
 func linesOf(text string) []string { return strings.Split(strings.TrimRight(text, "\n"), "\n") }
 
-// media has the media types of pictures, by file extension.
-var media = map[string]string{"svg": "image/svg+xml", "png": "image/png", "jpg": "image/jpeg"}
+// mediaTypes has the media types of pictures, by file extension.
+var mediaTypes = map[string]string{"svg": "image/svg+xml", "png": "image/png", "jpg": "image/jpeg"}
 
-// source returns a picture as a data URL. Its bytes were drawn by swath, and a browser runs no script in an image.
-func source(p Picture) template.URL {
-	return template.URL("data:" + media[p.Format] + ";base64," + base64.StdEncoding.EncodeToString(p.Data)) //nolint:gosec // base64 ends nothing
+// dataURL returns a picture as a data URL. Its bytes were drawn by swath, and a browser runs no script in an image.
+func dataURL(p Picture) template.URL {
+	return template.URL("data:" + mediaTypes[p.Format] + ";base64," + base64.StdEncoding.EncodeToString(p.Data)) //nolint:gosec // base64 ends nothing
 }

@@ -12,23 +12,23 @@ import (
 )
 
 // Markdown returns the document as Markdown. Its images are files in a directory beside it.
-func (d Document) Markdown(folder string) []byte {
+func (d Document) Markdown(imageDir string) []byte {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	line("# %s\n", plain(d.Title))
+	line("# %s\n", escapeParagraph(d.Title))
 	for _, block := range d.Blocks {
 		switch block := block.(type) {
 		case Heading:
-			line("%s %s", strings.Repeat("#", block.Level+1), plain(block.Text))
+			line("%s %s", strings.Repeat("#", block.Level+1), escapeParagraph(block.Text))
 		case Text:
 			if block.Strong {
-				line("**%s**", plain(block.Text))
+				line("**%s**", escapeParagraph(block.Text))
 			} else {
-				line("%s", plain(block.Text))
+				line("%s", escapeParagraph(block.Text))
 			}
 		case List:
 			for _, item := range block {
-				line("- %s", plain(item))
+				line("- %s", escapeParagraph(item))
 			}
 		case Table:
 			b.WriteString(block.markdown())
@@ -43,14 +43,14 @@ func (d Document) Markdown(folder string) []byte {
 				if i > 0 {
 					b.WriteByte('\n')
 				}
-				line("![%s](%s)\n\n*%s*", plain(p.Name), (&url.URL{Path: path.Join(folder, p.File())}).String(), plain(p.Caption))
+				line("![%s](%s)\n\n*%s*", escapeParagraph(p.Name), (&url.URL{Path: path.Join(imageDir, p.File())}).String(), escapeParagraph(p.Caption))
 			}
 		case Code:
 			fence := "```"
 			for strings.Contains(block.Text, fence) {
 				fence += "`"
 			}
-			line("%s:\n\n%s", plain(block.Title), fence)
+			line("%s:\n\n%s", escapeParagraph(block.Title), fence)
 			for _, text := range linesOf(block.Text) {
 				line("%s", tabular.Clean(text))
 			}
@@ -65,7 +65,7 @@ func (t Table) markdown() string {
 	var b strings.Builder
 	row := func(cells []string) {
 		for _, c := range cells {
-			b.WriteString("| " + cell(c) + " ")
+			b.WriteString("| " + escapeCell(c) + " ")
 		}
 		b.WriteString("|\n")
 	}
@@ -87,19 +87,19 @@ func (t Table) markdown() string {
 	return b.String()
 }
 
-// cell escapes a text so that Markdown shows it literally, on one line.
-func cell(s string) string {
+// escapeCell escapes a text so that Markdown shows it literally, on one line.
+func escapeCell(s string) string {
 	return results.PlainMarkdown(strings.Join(strings.Fields(tabular.Clean(s)), " "))
 }
 
-// begins matches beginnings that would make a paragraph something else: a heading, a list, a quotation, the
+// blockMarker matches beginnings that would make a paragraph something else: a heading, a list, a quotation, the
 // target of a link.
-var begins = regexp.MustCompile(`^([-+#>=[]|[0-9]+[.)]( |$))`)
+var blockMarker = regexp.MustCompile(`^([-+#>=[]|[0-9]+[.)]( |$))`)
 
-// plain is like cell, for a text at the beginning of a line.
-func plain(s string) string {
-	s = cell(s)
-	if at := begins.FindStringIndex(s); at != nil {
+// escapeParagraph is like cell, for a text at the beginning of a line.
+func escapeParagraph(s string) string {
+	s = escapeCell(s)
+	if at := blockMarker.FindStringIndex(s); at != nil {
 		end := strings.IndexAny(s, "-+#>=[.)")
 		return s[:end] + `\` + s[end:]
 	}

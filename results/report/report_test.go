@@ -81,8 +81,8 @@ func reports(name string, value func(p sweeps.Params) float64) func(*sweeps.Tria
 	}
 }
 
-// both writes the report in both formats.
-func both(t *testing.T, list ...report.Sweep) (page, markdown string) {
+// renderBothFormats writes the report in both formats.
+func renderBothFormats(t *testing.T, list ...report.Sweep) (page, markdown string) {
 	t.Helper()
 	d, err := report.New(list, begun.Add(time.Hour))
 	if err != nil {
@@ -114,7 +114,7 @@ func lossOf(p sweeps.Params) float64 {
 }
 
 func TestReportAnswers(t *testing.T) {
-	page, markdown := both(t, sweep(t, seeds, 9, reports("loss", lossOf)))
+	page, markdown := renderBothFormats(t, sweep(t, seeds, 9, reports("loss", lossOf)))
 	for _, want := range []string{
 		"# Which rate is best?\n", "**The best configuration has loss 0.93", "| Parameters | lr=0.2 |",
 		"| Ranking | 1 contender is not significantly worse", "| 3, contender |", "Small ones are slow.",
@@ -145,7 +145,7 @@ func TestReportNamesTheHardware(t *testing.T) {
 			tr.Run = &sweeps.Provenance{Processor: "EPYC", Cores: 64, GPUs: []string{"H100 (GPU-a)", "H100 (GPU-b)"}}
 		}
 	})
-	_, markdown := both(t, s)
+	_, markdown := renderBothFormats(t, s)
 	want := "| Hardware | a, b: EPYC, 64 cores, 2 × H100; b: Xeon, 1 core; c: unknown, because an earlier version of swath ran the trials |"
 	if !strings.Contains(markdown, want) {
 		t.Errorf("the report does not say %q:\n%s", want, markdown)
@@ -156,15 +156,15 @@ func TestReportNamesTheHardware(t *testing.T) {
 		}
 		return used, nil
 	}
-	if _, markdown = both(t, s); !strings.Contains(markdown, "| Resources | 0.15 slot hours, 0.15 GPU hours, 0.06 kWh drawn by the GPUs |") {
+	if _, markdown = renderBothFormats(t, s); !strings.Contains(markdown, "| Resources | 0.15 slot hours, 0.15 GPU hours, 0.06 kWh drawn by the GPUs |") {
 		t.Errorf("the report does not say what the trials cost:\n%s", markdown)
 	}
 	s.Rows[0].Attempts = 2 // the time of the first attempt is not known
-	if _, markdown = both(t, s); !strings.Contains(markdown, "; the trials took at least 9 min 0 s together |") || !strings.Contains(markdown, "| Resources | at least 0.15 slot hours") {
+	if _, markdown = renderBothFormats(t, s); !strings.Contains(markdown, "; the trials took at least 9 min 0 s together |") || !strings.Contains(markdown, "| Resources | at least 0.15 slot hours") {
 		t.Errorf("the report does not say which attempts it counts:\n%s", markdown)
 	}
 	s.Rows = s.Rows[:1]
-	if _, markdown = both(t, s); !strings.Contains(markdown, "| Hardware | EPYC, 64 cores, 2 × H100 |") {
+	if _, markdown = renderBothFormats(t, s); !strings.Contains(markdown, "| Hardware | EPYC, 64 cores, 2 × H100 |") {
 		t.Errorf("the hardware of one trial is not there:\n%s", markdown)
 	}
 }
@@ -198,8 +198,8 @@ func TestTheTimeOfATrialIncludesItsEarlierAttempts(t *testing.T) {
 				tr.Past = append(tr.Past, sweeps.PastAttempt{Attempt: i + 1, Started: from, Ended: from.Add(10 * time.Minute), Outcome: sweeps.Outcome{Class: class}})
 			}
 		})
-		both(t, s) // a report leaves the rows as they were
-		_, markdown := both(t, s)
+		renderBothFormats(t, s) // a report leaves the rows as they were
+		_, markdown := renderBothFormats(t, s)
 		for _, want := range c.says {
 			if !strings.Contains(markdown, want) {
 				t.Errorf("%s: the report does not say %q:\n%s", name, want, markdown)
@@ -217,22 +217,22 @@ parameters:
   optimizer: {values: [adam, sgd]}
   momentum: {values: [0.9, 0.99], when: optimizer == "sgd"}
 `
-	page, markdown := both(t, sweep(t, file, 4, reports("loss", func(p sweeps.Params) float64 { return float64(len(p)) })))
+	page, markdown := renderBothFormats(t, sweep(t, file, 4, reports("loss", func(p sweeps.Params) float64 { return float64(len(p)) })))
 	if !strings.Contains(markdown, "| Parameters | no momentum, optimizer=adam |") || strings.Contains(markdown+page, "null") {
 		t.Errorf("the report says\n%s", markdown)
 	}
 }
 
-func TestReportInDoubt(t *testing.T) {
+func TestReportOfAnAmbiguousObjective(t *testing.T) {
 	s := sweep(t, seeds, 9, reports("loss", lossOf))
 	s.MayBe = []sweeps.Reading{{Trial: 1, Value: 2}, {Trial: 2, Value: 3}}
-	if _, markdown := both(t, s); !strings.Contains(markdown, "**The metric is ambiguous: several printed numbers could be loss.") || strings.Contains(markdown, "better than") {
+	if _, markdown := renderBothFormats(t, s); !strings.Contains(markdown, "**The metric is ambiguous: several printed numbers could be loss.") || strings.Contains(markdown, "better than") {
 		t.Errorf("the report says\n%s", markdown)
 	}
 }
 
 // A setting whose curve still falls steeply may overtake one that has levelled off.
-func TestReportOfTrainingsThatHadNotEnded(t *testing.T) {
+func TestReportOfUnconvergedTrials(t *testing.T) {
 	for _, c := range []struct {
 		parameters string  // of two trials; the second one still improves
 		ends       float64 // the loss that it approaches
@@ -259,7 +259,7 @@ func TestReportOfTrainingsThatHadNotEnded(t *testing.T) {
 				return points, nil
 			}
 		}
-		_, markdown := both(t, s)
+		_, markdown := renderBothFormats(t, s)
 		_, warning, _ := strings.Cut(markdown, "Training has not converged. With ")
 		if moving, _, _ := strings.Cut(warning, ", loss still improves at the last step"); moving != c.moving {
 			t.Errorf("%s: the loss approaches %v, and the report says\n%s", c.parameters, ends, markdown)
@@ -299,7 +299,7 @@ func TestReportOfAnyState(t *testing.T) {
 			tr.State, tr.Ended = sweeps.TrialRunning, time.Time{}
 		}, []string{"**No trial has finished yet.**", "curves.svg"}, "Nothing."},
 	} {
-		_, markdown := both(t, sweep(t, seeds, c.trials, c.end))
+		_, markdown := renderBothFormats(t, sweep(t, seeds, c.trials, c.end))
 		for _, want := range c.says {
 			if !strings.Contains(markdown, want) {
 				t.Errorf("%s: the report does not say %q:\n%s", name, want, markdown)
@@ -313,7 +313,7 @@ func TestReportOfAnyState(t *testing.T) {
 
 func TestReportSaysWhatFailedTrialsHaveInCommon(t *testing.T) {
 	const random = "name: test\ntrainer: fake\nmethod: random\nrun_cap: 20\nmetric: {name: loss}\nparameters: {x: {values: [1, 2]}, lr: {min: 0.1, max: 0.9}}\n"
-	_, markdown := both(t, sweep(t, random, 20, func(tr *sweeps.Trial) {
+	_, markdown := renderBothFormats(t, sweep(t, random, 20, func(tr *sweeps.Trial) {
 		if tr.Params["x"] == int64(2) {
 			tr.State, tr.Outcome = sweeps.TrialFailed, sweeps.Outcome{Class: sweeps.ClassExit, Message: "out of paper"}
 			return
@@ -335,7 +335,7 @@ parameters: {"<b>p</b>": {values: ["</td>x", "| y |", "` + "```" + `"]}}
 `
 	s := sweep(t, hostile, 3, reports("a|b<i>", func(p sweeps.Params) float64 { return float64(len(p.JSON())) }))
 	s.Reason = "<u>because</u>"
-	page, markdown := both(t, s, s)
+	page, markdown := renderBothFormats(t, s, s)
 	for _, tag := range []string{"<script", "<img src=x", "</td>x", "<b>p", "<i>", "<u>"} {
 		if strings.Contains(page, tag) {
 			t.Errorf("the page has %s", tag)
@@ -355,7 +355,7 @@ parameters: {"<b>p</b>": {values: ["</td>x", "| y |", "` + "```" + `"]}}
 func TestReportSaysWhichResultsAreReused(t *testing.T) {
 	s := sweep(t, seeds, 9, reports("loss", lossOf))
 	s.Rows[0].ReusedFrom, s.Rows[1].ReusedFrom = "earlier/3#1", "earlier/4#2"
-	if _, markdown := both(t, s); !strings.Contains(markdown, "| Reused results | 2 trials of earlier |") {
+	if _, markdown := renderBothFormats(t, s); !strings.Contains(markdown, "| Reused results | 2 trials of earlier |") {
 		t.Errorf("the report is silent:\n%s", markdown)
 	}
 }
@@ -380,7 +380,7 @@ func TestMetricsThatBelongTogetherShareAFigure(t *testing.T) {
 			return points, nil
 		}
 	}
-	_, markdown := both(t, s)
+	_, markdown := renderBothFormats(t, s)
 	var got []string
 	for _, m := range regexp.MustCompile(`pictures/(curves.*)\.svg\)\n\n\*(.*?) by step`).FindAllStringSubmatch(markdown, -1) {
 		got = append(got, m[1]+": "+m[2])
@@ -396,7 +396,7 @@ func TestMetricsThatBelongTogetherShareAFigure(t *testing.T) {
 
 func TestTrainingAndTestOfAQuantityShareAFigure(t *testing.T) {
 	const file = "trainer: fake\nmethod: grid\nmetric: {name: test_acc_top5, goal: maximize}\nparameters: {lr: {values: [1, 2, 3, 4]}}\n"
-	_, markdown := both(t, sweep(t, file, 4, func(tr *sweeps.Trial) {
+	_, markdown := renderBothFormats(t, sweep(t, file, 4, func(tr *sweeps.Trial) {
 		for _, name := range strings.Fields("test_acc_top1 test_acc_top3 test_acc_top5 train_acc_top1 train_acc_top3 train_acc_top5") {
 			reports(name, func(sweeps.Params) float64 { return float64(tr.Index + 1) })(tr)
 		}
@@ -411,7 +411,7 @@ func TestTrainingAndTestOfAQuantityShareAFigure(t *testing.T) {
 func TestSweepFileIsShownWithoutPadding(t *testing.T) {
 	const parameters, text = "parameters: {lr: {values: [1, 2]}}\n\n", "description: |\n  one\n\n\n  two\n"
 	s := sweep(t, "trainer: fake\nmethod: grid\n"+parameters+"\n\n\n"+text, 2, func(*sweeps.Trial) {})
-	if _, markdown := both(t, s); !strings.Contains(markdown, parameters+text) {
+	if _, markdown := renderBothFormats(t, s); !strings.Contains(markdown, parameters+text) {
 		t.Errorf("the report says\n%s", markdown)
 	}
 }
@@ -495,7 +495,7 @@ func TestReportShowsPictures(t *testing.T) {
 		}
 		return b.Bytes(), nil
 	}
-	_, markdown := both(t, s)
+	_, markdown := renderBothFormats(t, s)
 	if !strings.Contains(markdown, "pictures/out-samples-epoch.jpg") || strings.Contains(markdown, "broken") || strings.Contains(markdown, "large") {
 		t.Errorf("want one figure of the pictures:\n%s", markdown)
 	}
@@ -515,7 +515,7 @@ program: train.py
 metric: {name: loss, goal: minimize}
 parameters: {a: {min: 0.0, max: 1.0}, b: {min: 0.001, max: 1.0, distribution: log_uniform_values}, c: {values: [x, y]}}
 `
-	page, markdown := both(t, sweep(t, random, 10000, reports("loss", func(p sweeps.Params) float64 { return p["a"].(float64) + 0.1*p["b"].(float64) })))
+	page, markdown := renderBothFormats(t, sweep(t, random, 10000, reports("loss", func(p sweeps.Params) float64 { return p["a"].(float64) + 0.1*p["b"].(float64) })))
 	if len(page) > 1<<20 {
 		t.Errorf("the page has %d bytes", len(page))
 	}
@@ -537,7 +537,7 @@ parameters:
   shards: {values: [2, 4], when: width > 20}
 `
 	const gridSize = 21 * 2 // including the points that the condition excludes
-	_, markdown := both(t, sweep(t, file, gridSize, func(trial *sweeps.Trial) {
+	_, markdown := renderBothFormats(t, sweep(t, file, gridSize, func(trial *sweeps.Trial) {
 		if trial.Index == gridSize-1 {
 			trial.State = sweeps.TrialFailed
 			return

@@ -15,8 +15,8 @@ type Column struct {
 	// column among equal ranks. Columns of rank 0 always stay.
 	Rank int
 
-	width int
-	left  bool // left out
+	width   int
+	dropped bool // left out
 }
 
 // Columns makes columns from rows of any text. The first column always stays. Short texts, such as ids and
@@ -42,9 +42,9 @@ const gap = "  "
 // Write prints a table, at most limit cells wide unless limit is 0. It shortens texts to make the table fit. If
 // that is not enough, it leaves out columns, and names them below the table.
 func Write(w io.Writer, columns []Column, limit int) error {
-	lines, left := Lines(columns, limit)
-	if len(left) > 0 {
-		lines = append(lines, Wrap(droppedLabel+" "+strings.Join(left, ", "), max(limit, len(droppedLabel)))...)
+	lines, dropped := Lines(columns, limit)
+	if len(dropped) > 0 {
+		lines = append(lines, Wrap(droppedLabel+" "+strings.Join(dropped, ", "), max(limit, len(droppedLabel)))...)
 	}
 	for _, l := range lines {
 		if _, err := io.WriteString(w, l+"\n"); err != nil {
@@ -56,7 +56,7 @@ func Write(w io.Writer, columns []Column, limit int) error {
 
 // Lines returns the lines of a table as Write prints it, and the heads of the columns that are left out. There
 // is no line of heads if no column has one.
-func Lines(columns []Column, limit int) (lines, left []string) {
+func Lines(columns []Column, limit int) (lines, dropped []string) {
 	first := 0
 	for i := range columns {
 		columns[i].measure()
@@ -64,7 +64,7 @@ func Lines(columns []Column, limit int) (lines, left []string) {
 			first = -1
 		}
 	}
-	columns, left = fit(columns, limit)
+	columns, dropped = fitColumns(columns, limit)
 	for i, c := range columns {
 		columns[i].Cells = ShortenAll(c.Cells, c.width)
 	}
@@ -87,7 +87,7 @@ func Lines(columns []Column, limit int) (lines, left []string) {
 		}
 		lines = append(lines, text)
 	}
-	return lines, left
+	return lines, dropped
 }
 
 func (c *Column) measure() {
@@ -109,60 +109,60 @@ func Pad(s string, width int, right bool) string {
 }
 
 // Texts may be shortened to make a table fit. Columns of rank 2 and above are left out before texts become
-// narrower than easyText. Columns of rank 1 are left out before texts become narrower than leastText.
+// narrower than comfortableTextWidth. Columns of rank 1 are left out before texts become narrower than minTextWidth.
 const (
-	easyText  = 16
-	leastText = 8
+	comfortableTextWidth = 16
+	minTextWidth         = 8
 )
 
-// least returns the least width of the column, if texts may be shortened to the given width.
-func (c *Column) least(text int) int {
+// minWidth returns the least width of the column, if texts may be shortened to the given width.
+func (c *Column) minWidth(textWidth int) int {
 	if c.Whole {
 		return c.width
 	}
-	return min(c.width, text)
+	return min(c.width, textWidth)
 }
 
-// fit chooses the columns that fit into the limit, and returns the heads of the others.
-func fit(columns []Column, limit int) (kept []Column, left []string) {
+// fitColumns chooses the columns that fit into the limit, and returns the heads of the others.
+func fitColumns(columns []Column, limit int) (kept []Column, dropped []string) {
 	if limit <= 0 {
 		return columns, nil
 	}
-	leaveOut(columns, limit, easyText, 2)
-	leaveOut(columns, limit, leastText, 1)
+	dropColumns(columns, limit, comfortableTextWidth, 2)
+	dropColumns(columns, limit, minTextWidth, 1)
 	for _, c := range columns {
-		if c.left && c.Head != "" {
-			left = append(left, c.Head)
+		if c.dropped && c.Head != "" {
+			dropped = append(dropped, c.Head)
 		}
-		if !c.left {
+		if !c.dropped {
 			kept = append(kept, c)
 		}
 	}
 	shrink(kept, limit)
-	return kept, left
+	return kept, dropped
 }
 
-// leaveOut leaves out columns of the given rank and above, until the others fit into the limit with texts
+// dropColumns leaves out columns of the given rank and above, until the others fit into the limit with texts
 // shortened to the given width.
-func leaveOut(columns []Column, limit, text, rank int) {
+func dropColumns(columns []Column, limit, textWidth, rank int) {
 	need := -len(gap)
 	for _, c := range columns {
-		if !c.left {
-			need += len(gap) + c.least(text)
+		if !c.dropped {
+			need += len(gap) + c.minWidth(textWidth)
 		}
 	}
 	for need > limit {
 		next := -1
 		for i, c := range columns {
-			if !c.left && c.Rank >= rank && (next < 0 || c.Rank >= columns[next].Rank) {
+			if !c.dropped && c.Rank >= rank && (next < 0 || c.Rank >= columns[next].Rank) {
 				next = i
 			}
 		}
 		if next < 0 {
 			return
 		}
-		columns[next].left = true
-		need -= len(gap) + columns[next].least(text)
+		columns[next].dropped = true
+		need -= len(gap) + columns[next].minWidth(textWidth)
 	}
 }
 
@@ -175,7 +175,7 @@ func shrink(columns []Column, limit int) {
 	for ; total > limit; total-- {
 		widest := -1
 		for i, c := range columns {
-			if c.width > c.least(leastText) && (widest < 0 || c.width > columns[widest].width) {
+			if c.width > c.minWidth(minTextWidth) && (widest < 0 || c.width > columns[widest].width) {
 				widest = i
 			}
 		}

@@ -11,14 +11,14 @@ import (
 	"github.com/mattn/go-runewidth"
 )
 
-// cells measures alike on every machine. By default the library takes the language from the environment, but
+// widthRules measures alike on every machine. By default the library takes the language from the environment, but
 // terminals draw boxes and ellipses in one cell in any language.
-var cells = &runewidth.Condition{StrictEmojiNeutral: true}
+var widthRules = &runewidth.Condition{StrictEmojiNeutral: true}
 
 const ellipsis = "…"
 
 // Width is the number of terminal cells that s takes.
-func Width(s string) int { return cells.StringWidth(s) }
+func Width(s string) int { return widthRules.StringWidth(s) }
 
 // Cut shortens s to a width, and replaces the missing end by an ellipsis.
 func Cut(s string, width int) string {
@@ -28,7 +28,7 @@ func Cut(s string, width int) string {
 	case width < 1:
 		return ""
 	}
-	return cells.Truncate(s, width, ellipsis)
+	return widthRules.Truncate(s, width, ellipsis)
 }
 
 // Shorten shortens s to a width, and replaces the missing middle by an ellipsis. Long values, such as paths and
@@ -37,13 +37,13 @@ func Shorten(s string, width int) string {
 	if width < minShortened || Width(s) <= width {
 		return Cut(s, width)
 	}
-	from := len(s) - len(cells.TruncatePrefix(s, width/3, ""))
+	from := len(s) - len(widthRules.TruncatePrefix(s, width/3, ""))
 	if start, end := numberAround(s, from); Width(s[start:]) < width-1 {
 		from = start
 	} else {
 		from = end
 	}
-	to, _ := numberAround(s, len(cells.Truncate(s, width-Width(s[from:])-Width(ellipsis), "")))
+	to, _ := numberAround(s, len(widthRules.Truncate(s, width-Width(s[from:])-Width(ellipsis), "")))
 	return s[:to] + ellipsis + s[from:]
 }
 
@@ -71,13 +71,13 @@ func ShortenAll(texts []string, width int) []string {
 	}
 	const rounds = 4 // each separates texts that the previous one left alike
 	for round := 0; round <= rounds; round++ {
-		groups := lookAlike(texts, short)
+		groups := collidingTexts(texts, short)
 		if len(groups) == 0 {
 			break
 		}
 		labels := map[string]string{}
 		for _, group := range groups {
-			from, to := commonEnds(group)
+			from, to := commonAffixLengths(group)
 			for _, s := range group {
 				labels[s] = excerpt(s, from, len(s)-to, width)
 				if round == rounds {
@@ -98,8 +98,8 @@ func ShortenAll(texts []string, width int) []string {
 // minShortened is the least width in which both ends of a text have room.
 const minShortened = 8
 
-// lookAlike returns the groups of different texts that have the same short form.
-func lookAlike(texts, short []string) (groups [][]string) {
+// collidingTexts returns the groups of different texts that have the same short form.
+func collidingTexts(texts, short []string) (groups [][]string) {
 	place, seen := map[string]int{}, map[string]bool{}
 	for i, s := range texts {
 		if seen[s] {
@@ -114,8 +114,8 @@ func lookAlike(texts, short []string) (groups [][]string) {
 	return slices.DeleteFunc(groups, func(group []string) bool { return len(group) < 2 })
 }
 
-// commonEnds returns the lengths in bytes of the start and the end that all texts share. Both end between words, unless a word is long.
-func commonEnds(texts []string) (start, end int) {
+// commonAffixLengths returns the lengths in bytes of the start and the end that all texts share. Both end between words, unless a word is long.
+func commonAffixLengths(texts []string) (start, end int) {
 	const separators, longWord = "/\\ _-,", 12
 	first := texts[0]
 	start, end = len(first), len(first)
@@ -160,24 +160,24 @@ func excerpt(s string, from, to, width int) string {
 	return Cut(before+s[from:to]+after, width)
 }
 
-// colours matches the escape sequences that only set colours.
-var colours = regexp.MustCompile("\x1b\\[[0-9;:]*m")
+// colorSequence matches the escape sequences that only set colours.
+var colorSequence = regexp.MustCompile("\x1b\\[[0-9;:]*m")
 
 // Clean makes one harmless line of s. Line breaks and tabs become spaces, and colours are removed. Other
 // control characters, and marks that change the direction of text, are escaped as in Go: \x1b, \u202e.
 func Clean(s string) string {
-	if clean(s) {
+	if isClean(s) {
 		return s
 	}
 	var b strings.Builder
-	s = colours.ReplaceAllString(s, "")
+	s = colorSequence.ReplaceAllString(s, "")
 	for len(s) > 0 {
 		r, n := utf8.DecodeRuneInString(s)
 		switch {
-		case r == utf8.RuneError && n == 1, !harmless(r) && !unicode.IsSpace(r):
+		case r == utf8.RuneError && n == 1, !isPrintable(r) && !unicode.IsSpace(r):
 			quoted := strconv.QuoteToASCII(s[:n])
 			b.WriteString(quoted[1 : len(quoted)-1])
-		case harmless(r):
+		case isPrintable(r):
 			b.WriteRune(r)
 		default:
 			b.WriteByte(' ')
@@ -187,18 +187,18 @@ func Clean(s string) string {
 	return b.String()
 }
 
-func clean(s string) bool {
+func isClean(s string) bool {
 	for i, r := range s {
 		isInvalidUTF8 := r == utf8.RuneError && !strings.HasPrefix(s[i:], string(utf8.RuneError))
-		if !harmless(r) || isInvalidUTF8 {
+		if !isPrintable(r) || isInvalidUTF8 {
 			return false
 		}
 	}
 	return true
 }
 
-// harmless reports whether a terminal shows r, or joins its neighbours, and does nothing else.
-func harmless(r rune) bool {
+// isPrintable reports whether a terminal shows r, or joins its neighbours, and does nothing else.
+func isPrintable(r rune) bool {
 	const nonJoiner, joiner = '\u200c', '\u200d'
 	isPrintableASCII := r >= ' ' && r < 0x7f
 	return isPrintableASCII || unicode.IsGraphic(r) || r == nonJoiner || r == joiner

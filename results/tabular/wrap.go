@@ -60,14 +60,14 @@ func Wrap(line string, width int) []string {
 	return append(lines, current)
 }
 
-// closing has the end of each kind of text that is not broken.
-var closing = map[byte]byte{'`': '`', '"': '"', '{': '}', '[': ']'}
+// closingDelimiters has the end of each kind of text that is not broken.
+var closingDelimiters = map[byte]byte{'`': '`', '"': '"', '{': '}', '[': ']'}
 
 // wordEnd returns the first place at which text may be broken.
 func wordEnd(text string) int {
 	for i := 0; i < len(text); i++ {
 		if text[i] != ' ' {
-			i += enclosed(text[i:])
+			i += closingDelimiterIndex(text[i:])
 			continue
 		}
 		before, after := text[:i], text[i+1:]
@@ -79,9 +79,9 @@ func wordEnd(text string) int {
 	return len(text)
 }
 
-// enclosed returns the position of the character that closes the first one of text; 0 if there is none.
-func enclosed(text string) int {
-	end, opens := closing[text[0]]
+// closingDelimiterIndex returns the position of the character that closes the first one of text; 0 if there is none.
+func closingDelimiterIndex(text string) int {
+	end, opens := closingDelimiters[text[0]]
 	for i, depth := 1, 1; opens && i < len(text); i++ {
 		switch text[i] {
 		case end:
