@@ -33,7 +33,7 @@ type aggregator struct {
 
 // codedBatch has what is looked up once for all rows of a batch of columns.
 type codedBatch struct {
-	batchNumber  int           // of the cells
+	batchNumber  int           // see batchReader
 	codes        []uint32      // of the rows: rows with the same code belong to the same group; empty if there are too many codes, or none
 	groups       []*groupState // by these codes
 	states       []uint32      // codes of the rows
@@ -53,7 +53,7 @@ func (g *grouping) groupTrials(q query, s *Selection) error {
 	return err
 }
 
-// scanGroups groups the trials. whole is false if it left out all trials that finished, because they were stopped early.
+// scanGroups groups the trials. hasResults is false if it left out all trials that finished, because they were stopped early.
 func (g *grouping) scanGroups(q query, s *Selection, includeStopped bool) (hasResults bool, err error) {
 	agg := aggregator{grouping: g, byKey: map[string]*groupState{}, includeStopped: includeStopped}
 	agg.state, _ = builtinField(columns.State)
@@ -135,8 +135,8 @@ func (f *field) dependsOnTrainingLength() bool {
 	return metric != "" && !sweeps.IsUsage(metric) && (f.points == nil || f.points.aggregate != "" || f.points.bestOfMetric != "")
 }
 
-// weighConfigurationsEqually lets each setting of a group count once, if some of its settings have more seeds than others: then the group has the means of its
-// settings as numbers.
+// weighConfigurationsEqually lets each configuration of a group count once, if some of its configurations have more seeds than others: then the group has the means of its
+// configurations as numbers.
 func (g *grouping) weighConfigurationsEqually(q query, s *Selection, agg *aggregator) error {
 	configurations := &grouping{keyFields: slices.Clone(g.keyFields), inputs: g.inputs, needsQuantiles: g.needsQuantiles}
 	isSeed := func(name string) bool {
@@ -158,7 +158,7 @@ func (g *grouping) weighConfigurationsEqually(q query, s *Selection, agg *aggreg
 		}
 	}
 	if len(g.keyFields) == 0 || len(g.inputs) == 0 || len(configurations.keyFields) == len(g.keyFields) || !slices.ContainsFunc(s.Fields.Varying(), isSeed) {
-		return nil // all trials are one group, each group is a setting, or nothing was repeated
+		return nil // all trials are one group, each group is a configuration, or nothing was repeated
 	}
 	parts := aggregator{grouping: configurations, byKey: map[string]*groupState{}, state: agg.state, class: agg.class, includeStopped: agg.includeStopped}
 	var err error

@@ -7,13 +7,13 @@ import (
 	"swath/sweeps/columns"
 )
 
-// The columns of user annotations of trials. Tables show them if some trial has a mark.
+// The columns of user annotations of trials. Tables show them if some trial has one.
 var (
 	tagsField = annotationField(columns.Tags, func(m sweeps.Annotation) string { return strings.Join(m.Tags, " ") })
 	noteField = annotationField(columns.Note, func(m sweeps.Annotation) string { return m.Note })
 )
 
-// annotationField returns a column of marks. They come from the sweep, or else from the column that Gather made of them.
+// annotationField returns a column of annotations. They come from the sweep, or else from the column that Gather made of them.
 func annotationField(name string, of func(sweeps.Annotation) string) field {
 	f := asShadowable(field{name: name, kind: text, isAnnotation: true, get: func(c Cursor) value {
 		if c.source != nil {

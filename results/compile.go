@@ -111,7 +111,7 @@ func (c *compiler) suggestQuotedName(n *ast.IdentifierNode) string {
 	return c.firstQualifiedName(func(_, name string) bool { return strings.HasPrefix(rest, name) && !dottedIdentifier.MatchString(name) })
 }
 
-// firstQualifiedName returns how to write the first parameter or metric that is meant; empty if none is.
+// firstQualifiedName returns how to write the first parameter or metric that matches; empty if none does.
 func (c *compiler) firstQualifiedName(matches func(ns, name string) bool) string {
 	for _, list := range []struct {
 		ns    string

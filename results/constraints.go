@@ -26,7 +26,7 @@ func ObjectivesOf(files ...*spec.Spec) Objectives {
 	return a
 }
 
-// DifferentLimits says that the files of sweeps differ in their limits, so that none counts in a question about all of them. It
+// DifferentLimits says that the files of sweeps differ in their constraints, so that none counts in a question about all of them. It
 // is empty if they agree.
 func DifferentLimits(files ...*spec.Spec) string {
 	if !slices.ContainsFunc(files, func(file *spec.Spec) bool { return !slices.Equal(file.Limits, files[0].Limits) }) {
@@ -35,13 +35,13 @@ func DifferentLimits(files ...*spec.Spec) string {
 	return "the sweeps have different metric constraints, so none is applied"
 }
 
-// breaksColumn is the column that names the limits which a trial breaks. Sweeps without limits do not show it.
+// breaksColumn is the column that names the constraints that a trial violates. Sweeps without constraints do not show it.
 const breaksColumn = "breaks"
 
 // violationsColumn is the heading of that column in tables, and an alias of its name.
 const violationsColumn = "violations"
 
-// violationsField is the column.
+// violationsField lists the violated constraints of a trial.
 var violationsField = asShadowable(field{name: breaksColumn, kind: text, get: func(c Cursor) value { return textValue(strings.Join(c.violatedConstraints(), ", ")) }})
 
 // violatedConstraints names the constraints that the trial violates.
@@ -68,7 +68,7 @@ func (c Cursor) metricRange(metric string) (last, low, high float64) {
 	return c.lastValue(metric), low, high
 }
 
-// byViolation sorts trials that keep the limits before the others, and the others by how far they break them.
+// byViolation sorts trials that satisfy the constraints before the others, and the others by how far they violate them.
 var byViolation = sortKey{field: field{name: breaksColumn, kind: float, get: func(c Cursor) value {
 	if c.isFailedOrCancelled() {
 		return floatValue(math.NaN())
@@ -76,12 +76,12 @@ var byViolation = sortKey{field: field{name: breaksColumn, kind: float, get: fun
 	return floatValue(c.objectives.Limits.Violation(c.lastValue))
 }}}
 
-// sortsFeasibleFirst reports whether the order begins with the trials that keep the limits.
+// sortsFeasibleFirst reports whether the order begins with the trials that satisfy the constraints.
 func (o Order) sortsFeasibleFirst() bool {
 	return len(o.keys) > 1 && o.keys[0].field.name == breaksColumn && o.keys[0].field.kind == float
 }
 
-// narrowToFeasible leaves out trials that break a limit, as far as whole columns show it.
+// narrowToFeasible leaves out trials that violate a constraint, as far as whole columns show it.
 func narrowToFeasible(c *batchReader, places []uint32) []uint32 {
 	for _, l := range c.objectives.Limits {
 		o := c.column(columns.Key{Space: columns.Last, Name: l.Metric})

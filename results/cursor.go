@@ -19,22 +19,22 @@ type Cursor struct {
 // batchReader reads the values of a batch of trials. A column is read when the first trial needs it, so a question
 // costs only the columns that it names.
 type batchReader struct {
-	batch       *columns.Batch // nil if no trial has values; open then shows which columns were asked for
+	batch       *columns.Batch // nil if no trial has values; openColumns then shows which columns were asked for
 	source      *Source        // the source of the batch; nil for a gathered batch
 	firstIndex  int64          // index of the batch's first trial
 	dense       bool           // the indices have no gaps
-	batchNumber int            // number of the batch, counted by move
+	batchNumber int            // number of the batch, counted by setBatch
 	objectives  Objectives
 	now         time.Time
 	openColumns []openColumn
-	next        int // index in open of the column that is probably read next: all rows are read in the same order of columns
+	next        int // index in openColumns of the column that is probably read next: all rows are read in the same order of columns
 	err         error
 }
 
 // openColumn is a column that was read.
 type openColumn struct {
 	key         columns.Key
-	batchNumber int             // the turn that column belongs to
+	batchNumber int             // the batch that column belongs to
 	column      *columns.Column // nil if no trial has a value
 	dict        []value         // the values that the column's codes stand for
 	buffer      *columns.Column // an earlier column, whose memory is reused
@@ -60,7 +60,7 @@ func (o *openColumn) codes() []uint32 {
 	return o.rowCodes
 }
 
-// isFloat reports whether the column has numbers that are not all whole.
+// isFloat reports whether the column has numbers that are not all integers.
 func (o *openColumn) isFloat() bool {
 	if o.column == nil {
 		return false
@@ -230,7 +230,7 @@ func EachRow(objectives Objectives, b *columns.Batch, now time.Time, fn func(Cur
 	return EachRowOf(nil, objectives, b, now, fn)
 }
 
-// EachRowOf is EachRow for a batch of a sweep's records. The marks of the trials come from the sweep.
+// EachRowOf is EachRow for a batch of a sweep's records. The annotations of the trials come from the sweep.
 func EachRowOf(sweep *Source, objectives Objectives, b *columns.Batch, now time.Time, fn func(Cursor) bool) error {
 	c := &batchReader{objectives: objectives, now: now}
 	c.setBatch(sweep, b)

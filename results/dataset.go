@@ -288,7 +288,7 @@ func (d *Dataset) Matching(where string) (indices []int64, sweeps []string, err 
 	return indices, sweeps, err
 }
 
-// Sample returns the trials for which an expression is true, and their number. Of more than most it chooses at random, the same ones each time: the
+// Sample returns the trials for which an expression is true, and their number. Of more than limit, it chooses at random, the same ones each time: the
 // trials of a grid at even distances may all have the same value of a parameter.
 func (d *Dataset) Sample(where string, limit int) (rows []Row, total int, err error) {
 	s, err := d.Where(where)

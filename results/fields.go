@@ -173,7 +173,7 @@ func (f *Fields) observeMetric(h columns.Head) {
 	f.constantValues[h.Name] = constantValue{value, first.rows + h.Present}
 }
 
-// constantMetrics returns the metrics that a table leaves out, because they tell no row from another.
+// constantMetrics returns the metrics that a table leaves out, because they are equal in all rows.
 func (f *Fields) constantMetrics() (list []string) {
 	for _, name := range f.metrics.list {
 		if f.rows > 1 && !f.informativeMetrics.has[name] && f.constantValues[name].rows == f.rows {
@@ -238,7 +238,7 @@ func (f *Fields) Tell() sweeps.TrialNames {
 	}
 }
 
-// FieldsTold restores Fields from the names that Tell returned. They know what a column is and which columns to
+// FieldsTold restores Fields from the names that TrialNames returned. They know what a column is and which columns to
 // show, but not the kinds of the values. So questions must be compiled where the rows were seen.
 // objectives are those of the sweeps' files.
 func FieldsTold(n sweeps.TrialNames, objectives Objectives) Fields {

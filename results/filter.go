@@ -38,7 +38,7 @@ type Filter struct {
 	usedFields []field
 
 	columnConditions []columnCondition // parts that are evaluated by column, before the other parts
-	isFullyColumnar  bool              // first has all parts
+	isFullyColumnar  bool              // columnConditions has all parts
 }
 
 // String returns the expression as it was given.

@@ -30,7 +30,7 @@ type aggregate struct {
 
 // groupKey is a key that groups are sorted by.
 type groupKey struct {
-	column     int // the columns of by come first, then the aggregates
+	column     int // the columns of keyFields come first, then the aggregates
 	descending bool
 }
 

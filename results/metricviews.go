@@ -29,7 +29,7 @@ var summaryViews = []summaryView{
 // viewNames lists all views for messages.
 const viewNames = "last, best, min, max, mean, curve, points, last_step, best_step, min_step, max_step and at(STEP)"
 
-// resolveMetricView resolves a name such as loss.min. is says that the name begins with the name of a metric, so it cannot
+// resolveMetricView resolves a name such as loss.min. isView says that the name begins with the name of a metric, so it cannot
 // mean anything else.
 func (f *Fields) resolveMetricView(name string) (resolved field, isView bool, err error) {
 	metric, word := cutView(name)
@@ -176,7 +176,7 @@ type pointsView struct {
 	step            float64 // or the value at this step
 	stepMetric      string  // a metric that replaces the step, such as epoch
 	bestOfMetric    string  // or the value at the step where this metric was best
-	bestOfObjective bool    // best is the objective
+	bestOfObjective bool    // bestOfMetric is the objective
 }
 
 // String returns the view as it is written after the metric's name.
@@ -246,7 +246,7 @@ func (v *pointsView) read(c Cursor) value {
 		if !reached {
 			return value{}
 		}
-	case last.kind == missing: // the last step of what a machine did is in no column
+	case last.kind == missing: // the last step of a resource usage metric is in no column
 	case c.reportedOnce(v.metric) && c.hasCurveUpTo(step):
 		return c.value(columns.Key{Space: columns.Last, Name: v.metric})
 	case last.float() < step:

@@ -17,7 +17,7 @@ func Short(f float64, digits int) string {
 	return text
 }
 
-// maxExtraDigits is how many digits are added to distinguish numbers. Smaller differences are errors of rounding.
+// maxExtraDigits is how many digits are added to distinguish numbers. Smaller differences are rounding errors.
 const maxExtraDigits = 5
 
 // roundsToPerfectScore reports whether a number less than a perfect score was rounded to it.

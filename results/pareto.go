@@ -74,7 +74,7 @@ func newParetoFront(goals []sweeps.Objective) *paretoFront {
 	return f
 }
 
-// add adds a trial that has all numbers and keeps the limits. Other trials cannot be on the front, and add reports false.
+// add adds a trial that has all numbers and satisfies the constraints. Other trials cannot be on the front, and add reports false.
 func (f *paretoFront) add(c Cursor) bool {
 	if c.objectives.Limits.Violation(c.lastValue) > 0 {
 		if len(c.violatedConstraints()) > 0 {

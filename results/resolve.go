@@ -48,7 +48,7 @@ type field struct {
 	points *pointsView
 	// excludesDiverged says that the field is the best value of a trial that did not diverge. Then the column has more values than get returns.
 	excludesDiverged bool
-	// isAnnotation says that the value is a part of the trial's mark. No batch of the store has it.
+	// isAnnotation says that the value is a part of the trial's annotation. No batch of the store has it.
 	isAnnotation bool
 	// isDuration says that the value is the duration of the latest attempt.
 	isDuration bool

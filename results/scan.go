@@ -105,7 +105,7 @@ func rangeOfComparison(n ast.Node) *numberRange {
 	default:
 		return nil
 	}
-	from, to := limit, limit    // the numbers that are near the limit; see near
+	from, to := limit, limit    // the numbers that are near the limit; see nearlyEqual
 	if math.Abs(limit) < 1e14 { // beyond that, the range would have other integers
 		from, to = limit-sweeps.RoundingError*math.Abs(limit), limit+sweeps.RoundingError*math.Abs(limit)
 	}
@@ -136,7 +136,7 @@ func (s numberRange) filterRows(values []float64, places []uint32) (left []uint3
 	return places[:n]
 }
 
-// candidateRows returns the places of the trials of a batch that may match the filter. judged says that all of them
+// candidateRows returns the places of the trials of a batch that may match the filter. allMatch says that all of them
 // match. places is memory to reuse.
 func (f *Filter) candidateRows(c *batchReader, places []uint32) (kept []uint32, allMatch bool) {
 	all := func() []uint32 {

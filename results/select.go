@@ -111,7 +111,7 @@ func (s *Selection) run(q query) error {
 
 // selectTop finds the first trials of a query that has an order and a limit, without sorting the others.
 func (s *Selection) selectTop(q query) error {
-	if q.order.sortsFeasibleFirst() { // usually enough trials keep the limits, and are found by column
+	if q.order.sortsFeasibleFirst() { // usually enough trials satisfy the constraints, and are found by column
 		top := &topK{order: Order{q.order.keys[1:]}, k: q.limit, feasibleOnly: true}
 		err := s.scan(q.where, top, func(c Cursor, p columns.Place) bool {
 			if c.objectives.Limits.Violation(c.lastValue) == 0 && !c.isFailedOrCancelled() {

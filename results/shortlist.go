@@ -101,8 +101,8 @@ func (s *Selection) selectIndices(indices map[int64]bool) {
 	}
 }
 
-// rankingTier has configurations that the ranking orders by violation and mean alone. Each league has its own leaders, so that the
-// shortlist has the winner however the ranking orders the leagues.
+// rankingTier has configurations that the ranking orders by violation and mean alone. Each tier has its own leaders, so that the
+// shortlist has the winner however the ranking orders the tiers.
 type rankingTier struct {
 	part              uint64
 	diverged, stopped bool // some of their seeds
@@ -192,7 +192,7 @@ func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int6
 	})
 }
 
-// chooseLeaders marks the best configurations of each league by one of their means.
+// chooseLeaders marks the best configurations of each tier by one of their means.
 func chooseLeaders(tallies []configurationTotals, criterion int) {
 	compare := func(a, b *configurationTotals) int {
 		return cmp.Or(cmp.Compare(a.feasibility.Violation(), b.feasibility.Violation()),

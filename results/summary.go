@@ -22,7 +22,7 @@ type Summary struct {
 	Stopped int64 // finished trials that were stopped early
 	// Best is the best trial of the winning configuration, or nil. Nearest takes its place if no configuration satisfies the constraints.
 	Best, Nearest *Row
-	// Over is how many finished trials break a limit, and Broken counts them for each limit.
+	// Over is how many finished trials violate a constraint, and Violations counts them for each constraint.
 	Over   int64
 	Broken []Broken
 	// Unchecked counts the trials that were stopped early before they reported the metric of a constraint.
@@ -113,7 +113,7 @@ func allBestAtStepZero(rows []Row, objective sweeps.Objective) bool {
 	return n > 1
 }
 
-// countViolations counts a trial that breaks limits.
+// countViolations counts a trial that violates constraints.
 func (s *Summary) countViolations(breaks []string) {
 	for _, name := range breaks {
 		at := slices.IndexFunc(s.Broken, func(b Broken) bool { return b.Limit == name })
@@ -125,8 +125,8 @@ func (s *Summary) countViolations(breaks []string) {
 	}
 }
 
-// Limited says how many finished trials break which limits: "5 of 12 finished trials violate a metric constraint: latency_ms <= 10 (4),
-// latency_ms is missing (1)". It is empty if all keep the limits.
+// Limited says how many finished trials violate which constraints: "5 of 12 finished trials violate a metric constraint: latency_ms <= 10 (4),
+// latency_ms is missing (1)". It is empty if all satisfy the constraints.
 func (s Summary) Limited() string {
 	if s.Over == 0 {
 		return ""
@@ -142,7 +142,7 @@ func (s Summary) Limited() string {
 	return fmt.Sprintf("%d of %d finished trials %s a metric constraint: %s", s.Over, s.Counts.Finished, violate, strings.Join(each, ", "))
 }
 
-// haveIdenticalResults reports whether there are several finished trials, of several settings, that all reported the same. The program
+// haveIdenticalResults reports whether there are several finished trials, of several configurations, that all reported the same. The program
 // may not read its parameters then.
 func haveIdenticalResults(rows []Row, objective sweeps.Objective, configurations spec.Configurations) bool {
 	var first *Row

@@ -18,7 +18,7 @@ const LeadingPrefix = "leading("
 type markup struct {
 	escape                  func(string) string // escapes a text
 	number, plusMinus, bold string
-	headingSuffixes         map[string]string // what stands behind the name of a metric, by the function of the uncertainty
+	headingSuffixes         map[string]string // the suffix of the name of a metric, by the function of the uncertainty
 }
 
 var uncertaintySuffixes = map[string]string{"sd(": " ± sd", "ci(": " ± 95%"}
@@ -88,7 +88,7 @@ func (g *tableBuffer) columnsWithUncertainties(m markup) (out []tabular.Column) 
 	return out
 }
 
-// columnNumbers returns a column; NaN for what is no number.
+// columnNumbers returns a column; NaN for a cell that is not a number.
 func (g *tableBuffer) columnNumbers(at int) []float64 {
 	numbers := slices.Repeat([]float64{math.NaN()}, len(g.rows))
 	for i, row := range g.rows {

@@ -189,7 +189,7 @@ func equal(a, b value) bool {
 	return (ok && order == 0) || nearlyEqual(a, b)
 }
 
-// nearlyEqual reports whether two numbers differ only by errors of rounding. Integers have none.
+// nearlyEqual reports whether two numbers differ only by rounding errors. Integers have none.
 func nearlyEqual(a, b value) bool {
 	return a.kind.isNumber() && b.kind.isNumber() && sweeps.Near(a.float(), b.float())
 }

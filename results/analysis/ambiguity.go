@@ -19,7 +19,7 @@ func InDoubt(sweep, objective string, derived bool, candidates sweeps.Readings) 
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nbest trial: in doubt, because %s is ambiguous. Candidates:\n", tabular.Clean(objective))
-	var entries strings.Builder // the recorded candidate has one too, because choosing it ends the doubt
+	var entries strings.Builder // the recorded candidate has one too, because choosing it resolves the ambiguity
 	for i, r := range candidates {
 		best, read := "no best trial", "the recorded values"
 		if r.Trial >= 0 {

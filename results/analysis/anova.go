@@ -12,7 +12,7 @@ import (
 )
 
 // This file is a Bayesian functional analysis of variance. The standardized objective is a sum of components, normal noise and
-// rare accidents. There is a component for each parameter, and one for each pair. A component is either absent, or a sum of shapes with normal coefficients (a
+// rare outliers. There is a component for each parameter, and one for each pair. A component is either absent, or a sum of basis functions with normal coefficients (a
 // spike-and-slab prior), so an interval can include zero. A Gibbs sampler draws from the posterior.
 //
 // All components are fitted together. A parameter therefore gains nothing from being correlated with an important one, as it is after an
@@ -24,7 +24,7 @@ type component struct {
 	prior float64 // the probability that it is present
 	// nuisance is true if it is fitted, but is no part of the variance that is divided.
 	nuisance bool
-	// columns span its shapes. They are orthogonal over the trials, and their coefficients have the same prior variance.
+	// columns span its basis functions. They are orthogonal over the trials, and their coefficients have the same prior variance.
 	columns      [][]float64
 	squares      []float64 // of each column
 	coefficients []float64 // of the current draw
@@ -37,7 +37,7 @@ var effectSizes = [...]float64{0.04, 0.1, 0.25, 0.5, 1}
 // maxPairs limits the interactions in the model. It allows all pairs of eight parameters.
 const maxPairs = 28
 
-// componentsOf returns the components of parameters with these shapes. Of too many pairs, it takes those that fit y best.
+// componentsOf returns the components of parameters with these basis functions. Of too many pairs, it takes those that fit y best.
 func componentsOf(shapes [][]basisFunction, y []float64) (list []*component) {
 	type pair struct {
 		a, b int
@@ -74,7 +74,7 @@ func componentsOf(shapes [][]basisFunction, y []float64) (list []*component) {
 	return slices.DeleteFunc(list, func(c *component) bool { return len(c.columns) == 0 })
 }
 
-// likeliestShapes returns the most likely shapes of a parameter.
+// likeliestShapes returns the most likely basis functions of a parameter.
 func likeliestShapes(shapes []basisFunction) []basisFunction { return shapes[:min(len(shapes), 3)] }
 
 func newComponent(a, b int, shapes []basisFunction, prior float64) *component {
@@ -171,8 +171,8 @@ func (c *component) recordOptimum() {
 	c.optima = append(c.optima, floats.MinIdx(effect))
 }
 
-// drawOutliers draws for each trial whether it had an accident, such as a collapse that its parameters do not explain, and of what size.
-// It updates the residuals, and returns the accidents' sum of squares. Without accidents, whichever parameter has an unusual value in such
+// drawOutliers draws for each trial whether it is an outlier, such as a collapse that its parameters do not explain, and of what size.
+// It updates the residuals, and returns the outliers' sum of squares. Without outliers, whichever parameter has an unusual value in such
 // a trial would get the credit for it. The other trials then have a mean other than 0, which it draws too.
 func drawOutliers(outliers, residuals []float64, noise float64, random *rand.Rand) (squares float64) {
 	const prior, variance = 0.02, 9.0

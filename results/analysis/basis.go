@@ -14,19 +14,19 @@ import (
 // basisFunction is one way in which the objective can depend on parameters, such as a slope or a parabola.
 type basisFunction struct {
 	values []float64 // for each trial
-	weight float64   // the prior variance of its coefficient, relative to the other shapes of its component
+	weight float64   // the prior variance of its coefficient, relative to the other basis functions of its component
 }
 
 const (
 	maxDegree     = 10 // of the polynomials of a number
-	maxCategories = 32 // that get a shape; rarer ones share one mean
+	maxCategories = 32 // that get a basis function; rarer ones share one mean
 	maxPairShapes = 16
 )
 
 // maxGridValues is how many numbers a grid usually has for one parameter.
 const maxGridValues = 8
 
-// basisOf returns the shapes of a parameter: indicators of its categories, and polynomials of its numbers. Over the trials, they have
+// basisOf returns the basis functions of a parameter: indicators of its categories, and polynomials of its numbers. Over the trials, they have
 // mean 0 and variance 1, and are uncorrelated.
 //
 // A conditional parameter has no effect in the trials that lack it, so that the parameter on which it depends gets the credit for
@@ -129,7 +129,7 @@ func normalizedPositions(numbers, mask []float64) []float64 {
 	return out
 }
 
-// interactionBasis returns the shapes of an interaction: the most likely products of a shape of each parameter.
+// interactionBasis returns the basis functions of an interaction: the most likely products of a basis function of each parameter.
 func interactionBasis(a, b []basisFunction) []basisFunction {
 	var pairs [][2]int
 	for i := range a {

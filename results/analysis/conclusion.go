@@ -31,7 +31,7 @@ type Conclusion struct {
 	Unclear   []string         `json:"unclear,omitempty"` // the parameters about which the trials show nothing
 	Trials    int              `json:"trials"`
 	Stopped   int              `json:"stopped"` // trials that were stopped early
-	// Saved is what early stopping saved. Misleading warns that early ranks do not predict final ranks.
+	// Saved is what early stopping saved. EarlyRankWarning warns that early ranks do not predict final ranks.
 	Saved      *Saving `json:"saved,omitempty"`
 	Misleading string  `json:"misleading,omitempty"`
 	// Baseline is nil if no trial has run one. With separate parameters, each part has its own.
@@ -54,11 +54,11 @@ type Conclusion struct {
 	CardNotes       []string `json:"card_notes,omitempty"`
 	Check           *Check   `json:"check,omitempty"`
 	MaxSettleTrials int64    `json:"max_settle_trials,omitempty"`
-	// Names are the parameters in which configurations differ, and Averaged those that are averaged over, other than the seed.
+	// Names are the parameters in which configurations differ, and AveragedParams those that are averaged over, other than the seed.
 	Names    []string `json:"names"`
 	Averaged []string `json:"averaged,omitempty"`
 	// Parts has a summary for each value of the separate parameters, such as each dataset. In a part, Label names the value,
-	// "dataset=mnist", and For has the released form, "dataset mnist".
+	// "dataset=mnist", and PartName has the released form, "dataset mnist".
 	Parts []*Conclusion `json:"parts,omitempty"`
 	For   string        `json:"for,omitempty"`
 	Label string        `json:"label,omitempty"`

@@ -33,12 +33,12 @@ type Configuration struct {
 	// There is no interval if some seeds diverged or were stopped early, because the mean of the others is biased.
 	Mean NullFloat `json:"mean"`
 	CI   NullFloat `json:"ci"`
-	// Behind is the gap to the leader, and BehindCI half of its interval, corrected for the number of configurations. Both are NaN for
+	// Behind is the gap to the leader, and GapCI half of its interval, corrected for the number of configurations. Both are NaN for
 	// the leader. Rival is true if the gap is not significant. With separate parameters, each of their values has its own leader.
 	Behind   NullFloat `json:"behind"`
 	BehindCI NullFloat `json:"behind_ci"`
 	Rival    bool      `json:"rival"`
-	// Undecided marks a rival that is far behind, and too noisy for that to be significant. It is not evidence of a tie.
+	// Undecided marks a contender that is far behind, and too noisy for that to be significant. It is not evidence of a tie.
 	Undecided bool `json:"undecided,omitempty"`
 	Over      int  `json:"over,omitempty"` // trials that violate a metric constraint
 	Baseline  bool `json:"baseline,omitempty"`
@@ -411,12 +411,12 @@ func compareWithLeader(list []*Configuration, goal sweeps.Goal, comparisons, pru
 		}
 		s.CI = s.intervalHalfWidth(1)
 	}
-	// The leader was selected for its mean (the winner's curse), so its interval must hold together with those of its rivals.
+	// The leader was selected for its mean (the winner's curse), so its interval must hold together with those of its contenders.
 	leader.CI = leader.intervalHalfWidth(candidates)
 	markUndecided(list, comparisons)
 }
 
-// markUndecided marks the rivals that are further behind than a significantly worse configuration, and those that would be significantly
+// markUndecided marks the contenders that are further behind than a significantly worse configuration, and those that would be significantly
 // worse even with twice the standard error of the leader.
 func markUndecided(list []*Configuration, comparisons int) {
 	leader := list[0]

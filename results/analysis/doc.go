@@ -20,7 +20,7 @@
 // # Ranking and summary
 //
 // The ranking makes the decisions. It groups trials that differ only in averaged parameters, such as the seed, into a [Configuration]
-// (a configuration), and orders the configurations of each part (partranking.go). From that order follow the winner (winner.go) and the
+// and orders the configurations of each part (partranking.go). From that order follow the winner (winner.go) and the
 // models that can be deleted (retention.go).
 //
 // A [Conclusion] is built from a finished ranking, and adds effects, names and sentences. For callers without one, rankingtext.go names

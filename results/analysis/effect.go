@@ -25,7 +25,7 @@ type Effect struct {
 	Pairs int `json:"pairs"`
 	// Interacts is true if it depends on the other parameters which level is better.
 	Interacts bool `json:"interacts,omitempty"`
-	// SettledOn is the value or range on which an adaptive search settled, and Settled the trial from which it rarely tried others.
+	// SettledOn is the value or range on which an adaptive search settled, and SettledFromTrial the trial from which it rarely tried others.
 	// They are no evidence of an effect, so no sentence states them.
 	SettledOn string `json:"settled_on,omitempty"`
 	Settled   int64  `json:"settled,omitempty"`

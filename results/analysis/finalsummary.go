@@ -21,7 +21,7 @@ type ReportOptions struct {
 	MaxWidth int
 	// MayBe are the numbers that may be the objective, if the best trial depends on that: see [sweeps.SweepStatus].
 	MayBe sweeps.Readings
-	// Derived says that the objective is a derived metric, so that MayBe is about one of its inputs.
+	// Derived says that the objective is a derived metric, so that ObjectiveCandidates is about one of its inputs.
 	Derived bool
 	// Answer is the summary of the trials. If it is nil, Report computes it.
 	Answer *Conclusion

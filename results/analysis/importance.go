@@ -22,7 +22,7 @@ type Importances struct {
 	Unit   string // "trial", or "setting" for the mean of trials that differ only in averaged parameters
 	// Penalized counts those that diverged. They count as worse than all others.
 	Penalized int
-	// Short counts the compared trials that were stopped early or not promoted, and Complete is a filter that selects the others.
+	// Short counts the compared trials that were stopped early or not promoted, and CompleteFilter is a filter that selects the others.
 	Short    int
 	Complete string
 	// Extreme has the indices of the trials whose results are far worse than the rest, and so have much of the variance.
@@ -30,9 +30,9 @@ type Importances struct {
 	// Explained is the share of the variance that the parameters explain together. The rest is noise, or due to three or more parameters.
 	Explained float64
 	// Parameters has each parameter that varies, the most important first. The share of an interaction is divided equally between its two
-	// parameters, so the shares add up to Explained. It is empty if there are fewer than [FewestCompared] trials.
+	// parameters, so the shares add up to ExplainedShare. It is empty if there are fewer than [FewestCompared] trials.
 	Parameters []Importance
-	// Parts divides Explained among single parameters and pairs, the largest first. It omits shares below 1%.
+	// Parts divides ExplainedShare among single parameters and pairs, the largest first. It omits shares below 1%.
 	Parts []Importance
 
 	optima map[string][]any // for each parameter, posterior draws of its best value

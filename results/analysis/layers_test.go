@@ -13,8 +13,8 @@ import (
 
 // rankingFiles decide the winners, the added seeds, and which models are deleted.
 var rankingFiles = []string{
-	"seedcheck.go", "configuration.go", "estimate.go", "feasibility.go", "freshseeds.go", "noise.go", "otherseeds.go", "partranking.go", "population.go", "ranking.go",
-	"duplicatetrials.go", "retention.go", "roles.go", "seeds.go", "settle.go", "settlecost.go", "raceranking.go", "winner.go",
+	"configuration.go", "duplicatetrials.go", "estimate.go", "feasibility.go", "freshseeds.go", "noise.go", "otherseeds.go", "partranking.go", "population.go",
+	"raceranking.go", "ranking.go", "retention.go", "roles.go", "seedcheck.go", "seeds.go", "settle.go", "settlecost.go", "winner.go",
 }
 
 func TestRankingDoesNotDependOnText(t *testing.T) {

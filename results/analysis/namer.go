@@ -55,7 +55,7 @@ func (n namer) usesScriptDefault(params sweeps.Params, name string) bool {
 	return !slices.ContainsFunc(n.file.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.Name == name })
 }
 
-// jsonName is like describe, in the form that JSON output has had since its release: "lr 0.1, width 64".
+// jsonName is like formatParams, in the form that JSON output has had since its release: "lr 0.1, width 64".
 func (n namer) jsonName(params sweeps.Params, names []string) string {
 	parts := make([]string, len(names))
 	for i, name := range names {
@@ -68,7 +68,7 @@ func (n namer) jsonName(params sweeps.Params, names []string) string {
 	return strings.Join(parts, ", ")
 }
 
-// displayName is what sentences call a parameter or a metric.
+// displayName returns the label of a parameter or a metric.
 func (n namer) displayName(name string) string {
 	text, _ := n.labels.Of(name)
 	return text

@@ -136,7 +136,7 @@ func (c *Conclusion) LastMean(s *Configuration, metric string, factor float64) a
 	return factor * MeanOf(sample, "trial").Value
 }
 
-// setOtherMetrics sets Others: the measured ones by relevance, and then the rest.
+// setOtherMetrics sets OtherMetrics: the measured ones by relevance, and then the rest.
 func (c *Conclusion) setOtherMetrics() {
 	var measured, rest []string
 	for _, values := range c.winnerMetrics.trials {

@@ -23,10 +23,10 @@ type Reported struct {
 type Replay struct {
 	Trials  int            `json:"trials"`  // that reported the objective
 	Stopped []ReplayedStop `json:"stopped"` // by index
-	// Seconds is the total running time of the trials, and Saved is how much of it the rule would have saved.
+	// Seconds is the total running time of the trials, and SavedSeconds is how much of it the rule would have saved.
 	Seconds float64 `json:"seconds"`
 	Saved   float64 `json:"saved_seconds"`
-	// Best is the sweep's best trial, and Left the best trial if the rule had applied. With separate parameters, they are of a part whose
+	// Best is the sweep's best trial, and BestWithRule the best trial if the rule had applied. With separate parameters, they are of a part whose
 	// winner the rule affects, if there is one.
 	Best        *Scored `json:"best,omitempty"`
 	BestStopped bool    `json:"best_stopped"`

@@ -140,7 +140,7 @@ func (r roles) splitIntoParts(rows []results.Row) [][]results.Row {
 	return parts
 }
 
-// partsOrAll is like split, but also returns a single group.
+// partsOrAll is like splitIntoParts, but also returns a single group.
 func (r roles) partsOrAll(rows []results.Row) [][]results.Row {
 	if parts := r.splitIntoParts(rows); parts != nil {
 		return parts

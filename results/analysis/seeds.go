@@ -85,6 +85,7 @@ func (s *seedRun) endedWithoutResult() bool {
 func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map[int64]bool) *seedTable {
 	t := &seedTable{file: file, roles: roles, seedNames: file.SeedsToChange()}
 	// Earlier releases added the parameter seed even if the file had another one.
+	// Compatibility: needed for releases up to ea8ae682.
 	foldNames := slices.DeleteFunc(slices.Clone(roles.average), func(name string) bool { return name == sweeps.SeedParam || slices.Contains(t.seedNames, name) })
 	// A parameter that follows another one may follow the seed, so it does not identify a fold.
 	keyNames := slices.DeleteFunc(slices.Clone(foldNames), func(name string) bool { return file.RoleOf(name).Follows != "" })
@@ -154,7 +155,7 @@ func (e *candidate) addTrial(row *results.Row, seed string, phase spec.Phase, me
 	}
 }
 
-// seedsIn returns the entrant's seeds of some phases.
+// seedsIn returns the candidate's seeds of some phases.
 func (e *candidate) seedsIn(phases ...spec.Phase) []*seedRun {
 	return slices.DeleteFunc(slices.Clone(e.seeds), func(s *seedRun) bool { return !slices.Contains(phases, s.phase) })
 }

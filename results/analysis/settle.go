@@ -11,8 +11,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// Settling is a race with a tolerance. A configuration is open while the interval of its gap to the leader allows that it is better
-// by more than the tolerance. Each round gives more seeds to the leader and the open configurations. When none is open, or none may
+// Settling is a race with a tolerance. A configuration is a contender while the interval of its gap to the leader allows that it is better
+// by more than the tolerance. Each round gives more seeds to the leader and the contenders. When none is left, or none may
 // have more seeds, fresh seeds measure the leader; they take no part in the selection, so their mean is unbiased.
 //
 // No configuration is dropped for good, so a round is a function of the trials, and needs no stored state. The intervals are not
@@ -259,7 +259,7 @@ func (r *race) rank(candidates []*candidate, phases ...spec.Phase) (ranked []*ca
 	return ranked
 }
 
-// trialsWithResult returns the entrant's trials that have a result, of all phases: any of them may have the best model.
+// trialsWithResult returns the candidate's trials that have a result, of all phases: any of them may have the best model.
 func (e *candidate) trialsWithResult(o sweeps.Objective) (list []rankedTrial) {
 	for _, run := range e.seeds {
 		for _, row := range run.rows {

@@ -176,7 +176,7 @@ func (c *Conclusion) metricLines(label string, wanted func(OtherMetric) bool) (l
 	return lines
 }
 
-// trialNotes returns the doubts about a best trial.
+// trialNotes returns the caveats about a best trial.
 func trialNotes(objective string, summary results.Summary) (notes []Line) {
 	note := func(format string, args ...any) { notes = append(notes, Line{"note", fmt.Sprintf(format, args...)}) }
 	r := cmp.Or(summary.Best, summary.Nearest)

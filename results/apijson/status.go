@@ -33,9 +33,9 @@ type Sweep struct {
 	ReadFrom *ReadFrom `json:"read_from,omitempty"`
 	// BestLine is the printed line of the best trial's result.
 	BestLine *sweeps.BestLine `json:"best_line,omitempty"`
-	// Answer is what the trials say: for `status`, and at the end of a run.
+	// Answer is the sweep's summary: for `status`, and at the end of a run.
 	Answer *analysis.Conclusion `json:"answer,omitempty"`
-	// InDoubt says that the best trial depends on which printed number the objective is, and MayBe has these numbers, the likeliest first.
+	// InDoubt says that the best trial depends on which printed number the objective is, and ObjectiveCandidates has these numbers, the likeliest first.
 	InDoubt bool      `json:"in_doubt,omitempty"`
 	MayBe   []Reading `json:"may_be,omitempty"`
 }
@@ -50,7 +50,7 @@ type Reading struct {
 	Mean     bool           `json:"mean,omitempty"` // the mean of the values counts
 	Chance   results.Number `json:"chance"`
 	Recorded bool           `json:"recorded,omitempty"`
-	Curve    bool           `json:"curve,omitempty"` // it is the recorded curve, whose winner is named despite the doubt
+	Curve    bool           `json:"curve,omitempty"` // it is the recorded curve, whose winner is named despite the ambiguity
 }
 
 // ReadFrom is the place in a trial's output from which a metric is read.

@@ -11,7 +11,7 @@ import (
 	"swath/sweeps/spec"
 )
 
-// maxPoints limits the grid points that Of visits, because a grid with a run_cap may have billions.
+// maxPoints limits the grid points that FromSweepFile visits, because a grid with a run_cap may have billions.
 const maxPoints = 100_000
 
 // Of returns the claims of a sweep file, each with the cases of the file's grid that it covers. A sweep may have no trial for some of

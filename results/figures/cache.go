@@ -18,7 +18,7 @@ type cache struct {
 	bestFirst   map[string][]trialGroup
 }
 
-// Cached returns data whose figures share intermediate results, which makes a series of figures of a large sweep much faster. File, Answer
+// Cached returns data whose figures share intermediate results, which makes a series of figures of a large sweep much faster. File, Conclusion
 // and the content of Rows must not change afterwards. It is not safe for concurrent use.
 func (d Data) Cached() Data {
 	d.cache = &cache{

@@ -12,10 +12,10 @@ import (
 	"swath/sweeps"
 )
 
-const maxConfigurations = 15 // settings in a figure
+const maxConfigurations = 15 // configurations in a figure
 
-// Settings shows the mean of the metric in each setting with its interval, the best at the top. With by, each combination of the values of these
-// parameters is a setting.
+// Settings shows the mean of the metric in each configuration with its interval, the best at the top. With by, each combination of the values of these
+// parameters is a configuration.
 func (d Data) Settings(by []string) Figure {
 	hasIndex := false // many values do not fit in a label, so it begins with a trial that has them
 	if len(by) == 0 {
@@ -61,7 +61,7 @@ func (d Data) Settings(by []string) Figure {
 	if all > len(list) {
 		caption += " in " + bestOfCaption(len(list), all)
 	}
-	if !known || results.GoalsOf(d.File)[d.Metric] == "" { // chance is unknown, or no value is better than another
+	if !known || results.GoalsOf(d.File)[d.Metric] == "" { // the noise is unknown, or no value is better than another
 		equal.Points, others.Points = append(equal.Points, others.Points...), nil
 		equal.Label = ""
 	}
@@ -76,7 +76,7 @@ func (d Data) Settings(by []string) Figure {
 	return Figure{f, caption + d.divergedCaption() + d.stoppedCaption() + d.meansCaption(by...) + "."}
 }
 
-// Front shows the settings by two metrics with a goal. A line joins the best trade-offs, in steps: between two of them, nobody has measured more
+// Front shows the configurations by two metrics with a goal. A line joins the best trade-offs, in steps: between two of them, nobody has measured more
 // than the worse one.
 func (d Data) Front() (Figure, error) {
 	answer := d.conclusion()
@@ -126,7 +126,7 @@ type Part struct {
 	Figure
 }
 
-// Together puts charts on the same axes. Each part has its own kind of line, and a setting has the same colour in all of them.
+// Together puts charts on the same axes. Each part has its own kind of line, and a configuration has the same color in all of them.
 func Together(parts []Part) Figure {
 	var out plot.Figure
 	hues := map[string]int{}

@@ -27,7 +27,7 @@ type Data struct {
 	// MostPerCurve limits the trials whose series are read for one mean curve; 0 means no limit.
 	MostPerCurve int
 
-	cache *cache // see Cached
+	cache *cache // see WithCache
 }
 
 // Figure is a drawing with its caption.
@@ -94,7 +94,7 @@ func (s Spread) centerAndBand(numbers []float64) (mean, low, high float64, ok bo
 	return mean, mean - sd, mean + sd, true
 }
 
-// bandOfGroup returns the mean of a group of settings, and the span around it; ok is false if it has only one value.
+// bandOfGroup returns the mean of a group of configurations, and the span around it; ok is false if it has only one value.
 func (s Spread) bandOfGroup(group *analysis.Configuration) (mean, low, high float64, ok bool) {
 	if half := float64(group.CI); s == Confidence && half > 0 {
 		return float64(group.Mean), float64(group.Mean) - half, float64(group.Mean) + half, true
@@ -176,7 +176,7 @@ func (d Data) Apart() []string {
 // Colors reports whether a parameter has so few values that each can have a color.
 func (d Data) Colors(name string) bool { return len(d.distinctValues(name)) <= maxDistinguishable }
 
-// conclusion is what the sweep says about its objective.
+// conclusion returns the sweep's summary.
 func (d Data) conclusion() *analysis.Conclusion {
 	if d.Answer != nil {
 		return d.Answer
@@ -184,7 +184,7 @@ func (d Data) conclusion() *analysis.Conclusion {
 	return analysis.Conclude(d.File, d.Rows)
 }
 
-// groupMeans returns the groups of settings that share the values of parameters, with their means of the metric.
+// groupMeans returns the groups of configurations that share the values of parameters, with their means of the metric.
 func (d Data) groupMeans(by ...string) []*analysis.Configuration {
 	answer := d.conclusion()
 	if d.Metric != answer.Metric {
@@ -359,7 +359,7 @@ func (s trialGroup) compare(other trialGroup) int {
 	return slices.CompareFunc(s.values, other.values, results.CompareValues)
 }
 
-// cachedGroups is settings in the order of their first trials.
+// cachedGroups returns the groups of trials in the order of their first trials.
 func (d Data) cachedGroups(by []string) []trialGroup {
 	return memoize(d.validCache().groups, by, func() []trialGroup { return d.groupTrials(by) })
 }
@@ -384,7 +384,7 @@ func (d Data) groupTrials(by []string) []trialGroup {
 	return all
 }
 
-// sortGroups returns a copy of the settings, stably sorted. compare gets two positions. For many settings this is several times as fast as
+// sortGroups returns a copy of the groups, stably sorted. compare gets two positions. For many groups this is several times as fast as
 // slices.SortStableFunc.
 func sortGroups(list []trialGroup, compare func(a, b int) int) []trialGroup {
 	order := make([]int, len(list))
@@ -399,7 +399,7 @@ func sortGroups(list []trialGroup, compare func(a, b int) int) []trialGroup {
 	return out
 }
 
-// selectParams returns the setting with only the values of the given names.
+// selectParams returns the group with only the values of the given names.
 func (s trialGroup) selectParams(all, names []string) trialGroup {
 	some := trialGroup{rows: s.rows}
 	for _, name := range names {
@@ -408,7 +408,7 @@ func (s trialGroup) selectParams(all, names []string) trialGroup {
 	return some
 }
 
-// label formats the values of a setting, whose parameters are by.
+// label formats the values of a configuration, whose parameters are by.
 func (s trialGroup) label(by []string) string {
 	var parts []string
 	for i, v := range s.values {

@@ -57,9 +57,9 @@ const (
 	maxPixels      = 1 << 25 // of a picture: a larger one is left out
 )
 
-// Images shows the pictures of an album: a row for each setting, and a column for each epoch or step. If the
-// file names have no epoch or step, there is a column for each setting. The first trial with pictures
-// represents its setting. read returns the content of a file.
+// Images shows the pictures of an album: a row for each configuration, and a column for each epoch or step. If the
+// file names have no epoch or step, there is a column for each configuration. The first trial with pictures
+// represents its configuration. read returns the content of a file.
 func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, error) {
 	by := d.Varying()
 	ofTrial := map[int64][]File{}
@@ -173,7 +173,7 @@ func (d Data) mergeContinuedTrials(ofTrial map[int64][]File, series bool) {
 	}
 }
 
-// multilineLabel formats the parameters of a setting, one in each line.
+// multilineLabel formats the parameters of a configuration, one in each line.
 func (s trialGroup) multilineLabel(by []string) string {
 	var lines []string
 	for i, name := range by {
@@ -182,7 +182,7 @@ func (s trialGroup) multilineLabel(by []string) string {
 	return strings.Join(lines, "\n")
 }
 
-// representativeGroups limits the settings: it keeps the best one for each value of the most important parameter.
+// representativeGroups limits the configurations: it keeps the best one for each value of the most important parameter.
 func (d Data) representativeGroups(groups []trialGroup, limit int) []trialGroup {
 	if len(groups) <= limit {
 		return groups
@@ -214,7 +214,7 @@ func readImage(f File, read func(File) ([]byte, error)) (image.Image, error) {
 	return img, nil
 }
 
-// sortBestFirst orders settings, whose parameters are by, as the answer does.
+// sortBestFirst orders configurations, whose parameters are by, as the summary does.
 func (d Data) sortBestFirst(groups []trialGroup, by []string) []trialGroup {
 	conclusion := d.conclusion()
 	merges := slices.ContainsFunc(conclusion.Names, func(name string) bool { return !slices.Contains(by, name) })

@@ -22,7 +22,7 @@ type Mean struct {
 
 const maxSteps = 250 // at which a mean is computed
 
-// Mean returns the mean of the trials' curves, as the answer to a sweep has means: first of the seeds of each setting, then of the settings. The same
+// Mean returns the mean of the trials' curves, computed as in the summary: first of the seeds of each configuration, then of the configurations. The same
 // trials count at each step, so the mean does not jump where a trial ends. It ends where the first of them does.
 func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, points map[int64][]plot.Point) (m Mean) {
 	rows, m.Left = trialsForMean(rows, points)
@@ -138,7 +138,7 @@ func valueAt(curve []plot.Point, at *int, from, to float64) (float64, bool) {
 	return a.Y + part*(b.Y-a.Y), !math.IsNaN(a.Y) && !math.IsNaN(b.Y)
 }
 
-// sampleSizeText says of what lines are the mean: of 3 trials, or of 2 to 4 settings. It is empty if each is a single curve.
+// sampleSizeText says what the lines average: 3 trials, or 2 to 4 configurations. It is empty if each is a single curve.
 func sampleSizeText(means []Mean) string {
 	trials, configurations := []int{}, []int{}
 	for _, m := range means {

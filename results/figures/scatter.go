@@ -13,7 +13,7 @@ import (
 )
 
 // Scatter shows the metric against a parameter, with a dot for each trial. If the parameter has few values, a
-// line joins the means of the trials at each value. by is a second parameter, which is shown by colour; empty
+// line joins the means of the trials at each value. by is a second parameter, which is shown by color; empty
 // for none.
 func (d Data) Scatter(x, by string) Figure {
 	axis, place := d.axis(x)

@@ -47,7 +47,7 @@ var rolePrefixes = []struct {
 	{"Unnamed: ", roleIgnored}, {"__index_level_", roleIgnored},
 }
 
-// commonColumns are columns that tables of several tools have besides parameters and metrics. The names are as spelled
+// commonColumns are columns that tables of several tools have besides parameters and metrics. The names are as normalizeName
 // returns them.
 var commonColumns = map[string]role{
 	"": roleIgnored, "state": roleState, "status": roleState,
@@ -59,7 +59,7 @@ var commonColumns = map[string]role{
 }
 
 // toolColumns has the columns of single tools. Elsewhere these names may be parameters, so they apply only to tables
-// that have all columns in `by`.
+// that have all columns in signature.
 var toolColumns = []struct {
 	signature []string
 	columns   map[string]role
@@ -95,7 +95,7 @@ var rayTuneColumns = map[string]role{
 type column struct {
 	index          int
 	name           string // the name of the parameter or metric
-	unprefixedName string // the column's name without its prefix in marks
+	unprefixedName string // the column's name without its prefix in rolePrefixes
 	role           role
 }
 

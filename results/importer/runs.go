@@ -26,7 +26,7 @@ type Options struct {
 	Goal            sweeps.Goal // of the objective; empty to derive it from the file or from the objective's name
 }
 
-// Found are the runs of a file.
+// Found has the runs of a file.
 type Found struct {
 	sweeps.Imported
 	Objective       sweeps.Objective
@@ -181,7 +181,7 @@ func (t *table) trialOfRow(columns []column, row int) (sweeps.ImportedTrial, out
 			}
 			value, ok := asNumber(cell)
 			if !ok {
-				continue // strange reports it
+				continue // unreadableCellNotes reports it
 			}
 			point := sweeps.Point{Metric: c.name, Value: value}
 			if c.role == roleMetric {

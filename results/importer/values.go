@@ -38,7 +38,7 @@ var (
 	floatPattern   = regexp.MustCompile(`^[-+]?(0|[1-9]\d*)?(\.\d*)?([eE][-+]?\d+)?$`)
 )
 
-// parseCell converts the text of a cell to a number or a truth value, or leaves it as text; nil if it is empty. 007 stays text.
+// parseCell converts the text of a cell to a number or a Boolean, or leaves it as text; nil if it is empty. 007 stays text.
 func parseCell(text string) any {
 	switch text {
 	case "":

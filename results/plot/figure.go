@@ -45,7 +45,7 @@ type Series struct {
 	// Reference marks a level to compare with, such as a baseline. It is dark gray, and takes no color from the others.
 	Reference bool
 	Style     int  // selects the dashes and the shape of the dots; 0 is solid and round
-	Hue       int  // series of the same hue share a colour; 0 for a colour of its own
+	Hue       int  // series of the same hue share a color; 0 for a color of its own
 	Mark      Mark // how dots are drawn
 }
 
@@ -68,10 +68,10 @@ type Point struct{ X, Y float64 }
 // Size is the room that a figure has, in cells of the terminal.
 type Size struct {
 	Width, Height int
-	Colour        bool // series have colours, by escape sequences
+	Colour        bool // series have colors, by escape sequences
 }
 
-// terminalColors are colours that colour-blind readers can distinguish too, on dark and on light backgrounds.
+// terminalColors are colors that color-blind readers can distinguish too, on dark and on light backgrounds.
 var terminalColors = []int{33, 208, 36, 175, 166, 244}
 
 const (
@@ -242,7 +242,7 @@ func colorize(s string, series int, useColor bool) string {
 type canvas struct {
 	width, height int
 	dots          []uint8
-	series        []int // the first series that drew in a character; it sets the colour
+	series        []int // the first series that drew in a character; it sets the color
 }
 
 func newCanvas(width, height int) *canvas {

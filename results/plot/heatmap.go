@@ -21,7 +21,7 @@ type HeatMap struct {
 	Less bool
 }
 
-// valueRange are the least and the largest number; some is false if there is none.
+// valueRange returns the smallest and the largest number; ok is false if there is none.
 func (h HeatMap) valueRange() (low, high float64, ok bool) {
 	low, high = math.Inf(1), math.Inf(-1)
 	for _, row := range h.Values {
@@ -69,7 +69,7 @@ func (h HeatMap) formatValue(v, low, high float64) string {
 	return formatTick(v, min(decimals, 6), false)
 }
 
-// shades show how good a number is without colours. The best is the darkest.
+// shades show how good a number is without colors. The best is the darkest.
 var shades = []string{"  ", "░░", "▒▒", "▓▓", "██"}
 
 // Draw returns the map as lines of text. Columns that do not fit continue below.
@@ -152,7 +152,7 @@ func (h HeatMap) paint(p *page) bool {
 			}
 		}
 	}
-	if !numbersFit { // without numbers in the cells, the colours need a scale
+	if !numbersFit { // without numbers in the cells, the colors need a scale
 		p.drawColorScale(h, low, high)
 	}
 	return true
@@ -166,7 +166,7 @@ func (p *page) drawHatching(x, y, wide, tall vg.Length) {
 	}
 }
 
-// drawColorScale draws the colours with their numbers, at the top of the page.
+// drawColorScale draws the colors with their numbers, at the top of the page.
 func (p *page) drawColorScale(h HeatMap, low, high float64) {
 	const parts = 40
 	y := p.Max.Y - p.fontSize

@@ -65,7 +65,7 @@ func (f Images) columnLayout(p *page, width vg.Length) (left, from, column vg.Le
 	return left, from, (width-from+gap)/vg.Length(max(len(f.Columns), 1)) - gap
 }
 
-// Width returns the width of a page, in points, on which no picture is much larger than its pixels allow. It is most at most.
+// Width returns the width of a page, in points, on which no picture is much larger than its pixels allow. It does not exceed limit.
 func (f Images) Width(limit float64) float64 {
 	column := 150.0 // so that tiny pictures can be recognised
 	for _, row := range f.Cells {

@@ -130,7 +130,7 @@ func (p *page) makeSVGPortable(svg []byte) []byte {
 	})
 }
 
-// fillAttribute returns the attribute for the colour of a text, if it is not black.
+// fillAttribute returns the attribute for the color of a text, if it is not black.
 func fillAttribute(text []byte) string {
 	if _, rest, has := bytes.Cut(text, []byte("fill:")); has && len(rest) >= 7 {
 		return ` fill="` + string(rest[:7]) + `"`
@@ -166,28 +166,28 @@ type page struct {
 // fonts are loaded once, when the first figure is drawn.
 var fonts = sync.OnceValue(func() *font.Cache { return font.NewCache(liberation.Collection()) })
 
-// Colours of the parts of a figure that show no data.
+// Colors of the parts of a figure that show no data.
 var (
 	black = color.NRGBA{A: 255}
 	white = color.NRGBA{R: 255, G: 255, B: 255, A: 255}
 )
 
-// divergedColor is the colour of trials that diverged.
+// divergedColor is the color of trials that diverged.
 var divergedColor = color.NRGBA{194, 65, 12, 255}
 
-// palette are the colours of Okabe and Ito, which colour-blind readers can distinguish too.
+// palette are the colors of Okabe and Ito, which color-blind readers can distinguish too.
 var palette = []color.NRGBA{
 	{0, 114, 178, 255}, {213, 94, 0, 255}, {0, 158, 115, 255}, {204, 121, 167, 255},
 	{230, 159, 0, 255}, {46, 143, 196, 255}, {90, 90, 90, 255},
 }
 
-// viridis is a colour scale whose brightness rises evenly, so it can also be read in grey.
+// viridis is a color scale whose brightness rises evenly, so it can also be read in gray.
 var viridis = []color.NRGBA{
 	{68, 1, 84, 255}, {72, 40, 120, 255}, {62, 74, 137, 255}, {49, 104, 142, 255}, {38, 130, 142, 255},
 	{31, 158, 137, 255}, {53, 183, 121, 255}, {110, 206, 88, 255}, {181, 222, 43, 255}, {253, 231, 37, 255},
 }
 
-// viridisAt returns the colour at a place from 0 to 1 in viridis.
+// viridisAt returns the color at a place from 0 to 1 in viridis.
 func viridisAt(at float64) color.NRGBA {
 	at = min(max(at, 0), 1) * float64(len(viridis)-1)
 	i := min(int(at), len(viridis)-2)
@@ -197,13 +197,13 @@ func viridisAt(at float64) color.NRGBA {
 	return color.NRGBA{mix(a.R, b.R), mix(a.G, b.G), mix(a.B, b.B), 255}
 }
 
-// withOpacity is the colour with an opacity from 0 to 1.
+// withOpacity is the color with an opacity from 0 to 1.
 func withOpacity(c color.NRGBA, opacity float64) color.Color {
 	c.A = uint8(opacity*255 + 0.5)
 	return c
 }
 
-// textStyle returns the style of a text. x and y align it as in write.
+// textStyle returns the style of a text. x and y align it as in drawText.
 func (p *page) textStyle(c color.Color, x, y float64) text.Style {
 	return text.Style{
 		Color: c, Font: font.Font{Typeface: "Liberation", Variant: "Sans", Size: p.fontSize},

@@ -8,7 +8,7 @@ import (
 )
 
 // Parallel is a parallel coordinates plot: an axis for each number, and a line for each item. The last axis
-// shows how good an item is, and sets the colour of its line.
+// shows how good an item is, and sets the color of its line.
 type Parallel struct {
 	Axes  []Axis
 	Lines [][]float64 // a number for each axis; NaN where there is none
@@ -112,7 +112,7 @@ func (f Parallel) paint(p *page) bool {
 	return true
 }
 
-// drawAxisNames writes the names above the axes, in two rows, so that neighbours do not touch. A name ends before the next one in its row.
+// drawAxisNames writes the names above the axes, in two rows, so that neighbors do not touch. A name ends before the next one in its row.
 func (f Parallel) drawAxisNames(p *page, across func(i int) vg.Length) {
 	type span struct{ from, to vg.Length }
 	last := len(f.Axes) - 1

@@ -45,7 +45,7 @@ var epoch = time.Unix(0, 0).UTC()
 // Size returns the width and the height of the page.
 func (c *pdfCanvas) Size() (width, height vg.Length) { return c.width, c.height }
 
-// toPDFCoordinates is a point of the page as the document counts: from the upper edge.
+// toPDFCoordinates converts a point to coordinates that start at the upper edge.
 func (c *pdfCanvas) toPDFCoordinates(p vg.Point) (x, y float64) {
 	return p.X.Points(), (c.height - p.Y).Points()
 }

@@ -47,7 +47,7 @@ func (s *scale) position(v float64) float64 {
 	return s.coordinate(v)/(s.high-s.low) - s.low/(s.high-s.low)
 }
 
-// chooseTicks chooses the ticks of an axis with so many cells. room returns how many cells a label needs.
+// chooseTicks chooses the ticks of an axis with so many cells. labelSize returns how many cells a label needs.
 func (s *scale) chooseTicks(cells int, labelSize func(label string) int) {
 	if len(s.Names) > 0 {
 		s.low, s.high = -0.5, float64(len(s.Names))-0.5
@@ -128,7 +128,7 @@ func roundToFourDigits(v float64) float64 {
 	return short
 }
 
-// roundTicks returns ticks at round numbers, about as many as most.
+// roundTicks returns about maxTicks ticks at round numbers.
 func (s *scale) roundTicks(maxTicks int) (ticks []tick) {
 	if s.Log && s.high-s.low >= 1 {
 		every := math.Ceil((s.high - s.low) / float64(maxTicks))

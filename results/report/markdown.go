@@ -96,7 +96,7 @@ func escapeCell(s string) string {
 // target of a link.
 var blockMarker = regexp.MustCompile(`^([-+#>=[]|[0-9]+[.)]( |$))`)
 
-// escapeParagraph is like cell, for a text at the beginning of a line.
+// escapeParagraph is like escapeCell, for a text at the beginning of a line.
 func escapeParagraph(s string) string {
 	s = escapeCell(s)
 	if at := blockMarker.FindStringIndex(s); at != nil {

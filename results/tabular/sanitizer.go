@@ -8,7 +8,7 @@ import (
 )
 
 // Harmless returns a writer that passes a program's output on to a terminal. It removes escape sequences, such
-// as colours, cursor movements and titles, and escapes other control characters. Tabs, line breaks, and the
+// as colors, cursor movements and titles, and escapes other control characters. Tabs, line breaks, and the
 // returns and backspaces of progress bars stay.
 func Harmless(w io.Writer) io.Writer { return &sanitizer{w: w} }
 

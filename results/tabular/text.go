@@ -160,10 +160,10 @@ func excerpt(s string, from, to, width int) string {
 	return Cut(before+s[from:to]+after, width)
 }
 
-// colorSequence matches the escape sequences that only set colours.
+// colorSequence matches the escape sequences that only set colors.
 var colorSequence = regexp.MustCompile("\x1b\\[[0-9;:]*m")
 
-// Clean makes one harmless line of s. Line breaks and tabs become spaces, and colours are removed. Other
+// Clean makes one harmless line of s. Line breaks and tabs become spaces, and colors are removed. Other
 // control characters, and marks that change the direction of text, are escaped as in Go: \x1b, \u202e.
 func Clean(s string) string {
 	if isClean(s) {
@@ -197,7 +197,7 @@ func isClean(s string) bool {
 	return true
 }
 
-// isPrintable reports whether a terminal shows r, or joins its neighbours, and does nothing else.
+// isPrintable reports whether a terminal shows r, or joins its neighbors, and does nothing else.
 func isPrintable(r rune) bool {
 	const nonJoiner, joiner = '\u200c', '\u200d'
 	isPrintableASCII := r >= ' ' && r < 0x7f
