@@ -35,7 +35,8 @@ func (d *trialDurations) record(id sweeps.SweepID, ran time.Duration) {
 func (d *trialDurations) tooLate(now, until time.Time, lent time.Duration) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if until.IsZero() || now.Add(d.longest).Before(until) || lent > 0 && d.longest > lent/10*9 {
+	neverFits := lent > 0 && d.longest > lent/10*9
+	if until.IsZero() || now.Add(d.longest).Before(until) || neverFits {
 		return ""
 	}
 	return fmt.Sprintf("its allocation ends at %s, too soon for another trial (trials take up to %s)", until.UTC().Format("15:04 UTC"), d.longest.Round(time.Second))

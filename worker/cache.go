@@ -101,7 +101,9 @@ func (dc *dirCache) find(a *Agent, dir string, ready func(dir string) bool, do f
 	if m := dc.making[dir]; m != nil {
 		select {
 		case <-m.done:
-			if m.err == nil && ready(dir) || m.err != nil && !errors.Is(m.err, errUnwanted) && time.Since(m.ended) < retryAfter {
+			failedRecently := m.err != nil && !errors.Is(m.err, errUnwanted) && time.Since(m.ended) < retryAfter
+			isReady := m.err == nil && ready(dir)
+			if isReady || failedRecently {
 				return m
 			}
 		default:

@@ -93,7 +93,8 @@ func thin(dir string) {
 			return err
 		}
 		age := made.ModTime().Sub(info.ModTime())
-		if entry.IsDir() || age >= 0 && age < unpacking || filepath.Base(filepath.Dir(path)) == "__pycache__" {
+		wasUnpacked := age >= 0 && age < unpacking
+		if entry.IsDir() || wasUnpacked || filepath.Base(filepath.Dir(path)) == "__pycache__" {
 			removable = append(removable, path)
 		}
 		return nil

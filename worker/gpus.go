@@ -81,7 +81,7 @@ func (g *gpus) unavailable(shares []sweeps.GPUShare) bool {
 		for _, d := range g.set.Devices {
 			mine = mine || d.ID == s.GPU
 		}
-		if busy, left := g.state(s.GPU); !mine || busy != "" && left == 0 {
+		if busy, left := g.state(s.GPU); !mine || (busy != "" && left == 0) {
 			return true
 		}
 	}

@@ -104,7 +104,10 @@ func (a *Agent) tryHandover() *handover {
 	offline, shared := a.offlineSince.Load(), a.sharedHome()
 	h := &handover{slices.DeleteFunc(a.held(), func(at *attempt) bool { return !isDir(at.dir) })}
 	isIdle := !a.hasAttemptIn(phaseWaiting) && !a.hasAttemptIn(phaseRunning)
-	if offline == nil || shared == "" || !isIdle || len(a.held()) == 0 && empty(filepath.Join(a.home.dir, unsentDir)) {
+	if offline == nil || shared == "" || !isIdle {
+		return nil
+	}
+	if len(a.held()) == 0 && empty(filepath.Join(a.home.dir, unsentDir)) {
 		return nil
 	}
 	parent, name := filepath.Join(shared, "worker"), fmt.Sprintf("%s%s-%d", handoverPrefix, a.home.id, a.started.Unix())

@@ -19,7 +19,10 @@ func (a *Agent) watchIdle() {
 				a.log.Warn("the worker is idle, but does not exit while it has the only copy of a checkpoint")
 			}
 			left, logged = min(a.cfg.IdleExit, recheck), true
-		} else if left = a.idleLeft(); left <= 0 { // an attempt may have arrived meanwhile
+		} else {
+			left = a.idleLeft() // an attempt may have arrived meanwhile
+		}
+		if left <= 0 {
 			a.log.Info("idle timeout reached; the worker is exiting", "idle", a.cfg.IdleExit)
 			close(a.idle)
 			return

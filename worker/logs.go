@@ -58,7 +58,8 @@ func (o *output) readLog(stream string, offset int64, most int, final int64) ([]
 	read := func(from int64, most int64) ([]byte, error) {
 		return exec.ReadLog(o.dir, exec.Stream(stream), from, int(most))
 	}
-	if limit.none() || final >= 0 && final <= int64(limit) {
+	endedWithinLimit := final >= 0 && final <= int64(limit)
+	if limit.none() || endedWithinLimit {
 		return read(offset, int64(most))
 	}
 	if offset < limit.head() {
@@ -76,9 +77,11 @@ func (o *output) readLog(stream string, offset int64, most int, final int64) ([]
 	}
 	note := limit.note()
 	offset -= limit.head()
-	if n := int64(len(note)); offset < n {
+	if offset < int64(len(note)) {
 		return []byte(note[offset:]), nil
-	} else if offset -= n; final < 0 {
+	}
+	offset -= int64(len(note))
+	if final < 0 {
 		return nil, nil
 	}
 	sample := o.finalSample(stream, size-limit.tail())

@@ -61,7 +61,11 @@ func (o *output) empty() bool {
 		return true
 	}
 	for _, path := range []string{exec.ReportFile(o.dir), filepath.Join(o.dir, wire.Stdout), filepath.Join(o.dir, wire.Stderr)} {
-		if st, err := os.Stat(path); err == nil && st.Size() > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
+		st, err := os.Stat(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil || st.Size() > 0 {
 			return false
 		}
 	}

@@ -71,7 +71,7 @@ func (p *peers) alone() bool { return p.tls == nil || p.locator == nil || p.host
 func (p *peers) get(ctx context.Context, piece chunk.Piece) (data []byte, byWorker bool, err error) {
 	for !p.alone() {
 		from, later, err := p.ask(ctx, piece.Digest)
-		if err != nil || from == "" && !later {
+		if err != nil || (from == "" && !later) {
 			break // the coordinator has the piece, or knows nothing of other workers
 		}
 		if later {

@@ -60,7 +60,7 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 	if !recorded && isKept {
 		record, err = k.Record, nil
 	}
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(record) == 0 {
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && len(record) == 0) {
 		// The attempt never ran, or the agent and the keeper died together before its record was written, or the disk was full.
 		if _, err := exec.KillOrphan(dir); err != nil {
 			a.log.Error("a script of the previous worker may still be running; find and kill it manually", "dir", dir, "err", err)

@@ -182,7 +182,8 @@ func (r *resultFolder) find(dir string, ahead func(dir string) time.Duration, be
 		if isOwn {
 			likely += 2
 		}
-		if (likely > likeliest || likely == likeliest && modified.After(changed)) && hasResult(now) {
+		isBest := likely > likeliest || (likely == likeliest && modified.After(changed))
+		if isBest && hasResult(now) {
 			file = below
 			text = now
 			own = isOwn
@@ -226,10 +227,12 @@ func namedParameters(path string, params sweeps.Params) (n int) {
 	words := strings.FieldsFunc(path, func(r rune) bool { return strings.ContainsRune("/\\-_= ", r) })
 	for _, value := range params {
 		text := sweeps.FormatValue(value)
-		if strings.Contains(text, "/") && strings.HasPrefix(path, strings.TrimSuffix(filepath.Clean(text), "/")+"/") || slices.ContainsFunc(words, func(word string) bool {
+		isParentDir := strings.Contains(text, "/") && strings.HasPrefix(path, strings.TrimSuffix(filepath.Clean(text), "/")+"/")
+		isValue := func(word string) bool {
 			word = ending().ReplaceAllString(word, "")
 			return word == text || strings.TrimLeft(word, letters) == text
-		}) {
+		}
+		if isParentDir || slices.ContainsFunc(words, isValue) {
 			n++
 		}
 	}

@@ -108,7 +108,8 @@ func (at *attempt) warnOfLinks(partial []string) {
 // fetch returns a directory in which the program of an attempt can run: a copy of the program's directory, with links to the data at
 // the places. The copy is fetched if necessary. Without a copy the directory has the links only.
 func (dc *dirCache) fetch(at *attempt, c sweeps.Code, m mirror.Mirror, places []place) (dir string, err error) {
-	if c.Digest != "" && !bundle.IsDigest(c.Digest) || !filepath.IsLocal(filepath.FromSlash(path.Clean(c.Dir))) {
+	hasBadDigest := c.Digest != "" && !bundle.IsDigest(c.Digest)
+	if hasBadDigest || !filepath.IsLocal(filepath.FromSlash(path.Clean(c.Dir))) {
 		return "", fmt.Errorf("%w: the code snapshot has an invalid digest %.80q or path %.80q", sweeps.ErrInvalid, c.Digest, c.Dir)
 	}
 	name := chunk.Digest(fmt.Appendf(nil, "%s %q %q", c.Digest, places, m.From+m.Root))[:16] // clones with the same program have data of their own

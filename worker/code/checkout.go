@@ -80,7 +80,7 @@ func (t *throttle) run(scan func()) bool {
 	}
 	scan()
 	t.scans++
-	if t.scans > unconditional || t.scans > 1 && time.Since(began) > slow {
+	if t.scans > unconditional || (t.scans > 1 && time.Since(began) > slow) {
 		t.next = time.Now().Add(50 * time.Since(began))
 	}
 	return true
@@ -231,7 +231,8 @@ func (c *Checkout) recordChanges() {
 	var texts sweeps.SourceText
 	for _, f := range c.record().Files {
 		w := known[f.Path]
-		isInput := f.Role == sweeps.FileOfVersion || f.Role == sweeps.FileOfProject && (f.Tracked || !isConfig(f.Path))
+		isProjectInput := f.Role == sweeps.FileOfProject && (f.Tracked || !isConfig(f.Path))
+		isInput := f.Role == sweeps.FileOfVersion || isProjectInput
 		if w == nil && isInput && len(c.varying) < mostAdded {
 			w = &watched{recorded: sweeps.SourceFile{Path: f.Path, Role: f.Role}}
 			c.files = append(c.files, w)
@@ -287,8 +288,11 @@ func (v *Visit) End(completed bool) []sweeps.FileChange {
 			if w.writes > v.atStart(i).writes {
 				w.writers++
 			}
+			isAlwaysWritten := w.writers == c.completed && min(w.writers, w.writes) >= sweeps.SampledTrials
 			// From then on, the attempts can share one record again.
-			w.isOutput = w.isOutput || w.writers == c.completed && min(w.writers, w.writes) >= sweeps.SampledTrials && !IsScript(w.recorded.Path)
+			if isAlwaysWritten && !IsScript(w.recorded.Path) {
+				w.isOutput = true
+			}
 		}
 	}
 	return v.changes()

@@ -41,7 +41,7 @@ func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all b
 				continue
 			}
 			name = filepath.ToSlash(name)
-			if rank := rankConfig(name, given, source); rank < formatInSource || all && rank < unlikely {
+			if rank := rankConfig(name, given, source); rank < formatInSource || (all && rank < unlikely) {
 				ranks[name] = rank
 			}
 		}

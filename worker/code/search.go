@@ -119,8 +119,11 @@ func (r *searcher) list(dir queued, visit func(Listing)) {
 	r.left -= listed + lookCost*(1+len(entries))
 	if isDataset := len(entries) == 0 && listed > 0 && !dir.isRoot; isDataset {
 		r.classes[filepath.Dir(dir.path)]++
-	} else if r.classes[filepath.Dir(dir.path)] = -maxListed; !complete {
-		r.missed = cmp.Or(r.missed, dir.path)
+	} else {
+		r.classes[filepath.Dir(dir.path)] = -maxListed
+		if !complete {
+			r.missed = cmp.Or(r.missed, dir.path)
+		}
 	}
 	visit(Listing{dir.path, r.enqueue(dir, entries, isTool), complete && len(entries) == listed})
 }
@@ -138,7 +141,8 @@ func (r *searcher) enqueue(parent queued, entries []fs.DirEntry, isTool bool) (f
 		if err != nil {
 			continue // it is gone
 		}
-		switch dir.modified = info.ModTime(); {
+		dir.modified = info.ModTime()
+		switch {
 		case !info.IsDir():
 			files = append(files, e)
 		case isGeneratedName(e.Name()), e.Name() == wandbDir && !r.OnlyNew, dir.path == r.Skip, isTool && OwnedBySwath(dir.path):

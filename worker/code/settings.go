@@ -46,7 +46,8 @@ func Named(dir string, values []any, submitted string) (version string) {
 	for _, v := range values {
 		name, _ := v.(string)
 		key := " " + strings.Join(strings.Fields(name), "_") + ":"
-		if submitted != "" && !strings.Contains(" "+submitted, key) || !fileio.IsFile((&Program{dir: dir}).abs(name)) {
+		isNotSubmitted := submitted != "" && !strings.Contains(" "+submitted, key)
+		if isNotSubmitted || !fileio.IsFile((&Program{dir: dir}).abs(name)) {
 			continue
 		}
 		p := namedFiles.Of([2]string{dir, name}, func() *Program { return Open(dir, []string{name}) })

@@ -81,7 +81,7 @@ func (p *Project) listRepository() bool {
 	generated := map[string]bool{}
 	for i, name := range t.Files {
 		p.tracked[name] = i < len(tracked)
-		if isScriptOrConfig(name) && (p.tracked[name] || !isPrivate(path.Base(name)) && !t.inGenerated(path.Dir(name), generated)) {
+		if isScriptOrConfig(name) && (p.tracked[name] || t.mayCopyUntracked(name, generated)) {
 			p.sources = append(p.sources, name)
 		}
 	}
@@ -112,7 +112,7 @@ func (p *Project) listDirectories(isSkipped func(name string) bool) {
 			}
 		}
 		isDataset := len(entries) > 0 && found == len(p.sources)+len(queue)
-		p.partial = p.partial || !complete && !isDataset
+		p.partial = p.partial || (!complete && !isDataset)
 	}
 	p.partial = p.partial || len(queue) > 0
 }

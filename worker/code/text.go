@@ -82,7 +82,10 @@ func (r *recorder) add(name, file string, role sweeps.FileRole) {
 	f := sweeps.SourceFile{Path: name, Role: role, Omitted: true, Tracked: r.project.tracked[path.Join(r.project.dir, name)]}
 	info, stamp := stampOf(file)
 	content, digest := contentOf(file, info)
-	if digest == sweeps.DigestMissing || !f.InVersion() && isConfig(name) && rules.IsSweepFile(content) {
+	if digest == sweeps.DigestMissing {
+		return
+	}
+	if !f.InVersion() && isConfig(name) && rules.IsSweepFile(content) {
 		return
 	}
 	f.Digest, f.Stamp, f.Executable = digest, stamp, info.Mode()&0o100 != 0

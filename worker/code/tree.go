@@ -100,11 +100,16 @@ func gitTree(root, dir string, data []string) (Tree, error) {
 	}
 	made := map[string]bool{} // whether a directory is a cache or an environment
 	for _, name := range others {
-		if !isPrivate(path.Base(name)) && !t.inGenerated(path.Dir(name), made) {
+		if t.mayCopyUntracked(name, made) {
 			t.add(name, false)
 		}
 	}
 	return t, nil
+}
+
+// mayCopyUntracked reports whether neither a file nor one of its directories is hidden or generated. known caches the directories.
+func (t *Tree) mayCopyUntracked(name string, known map[string]bool) bool {
+	return !isPrivate(path.Base(name)) && !t.inGenerated(path.Dir(name), known)
 }
 
 // gitFiles returns the files of a directory that git tracks, and the others that it does not ignore.
@@ -145,7 +150,8 @@ func walkTree(dir string, data []string, limit int64) (Tree, error) {
 			return err
 		}
 		name, relErr := filepath.Rel(dir, file)
-		if isPrivate(d.Name()) || d.IsDir() && isEnvironment(file) || relErr == nil && t.isData(filepath.ToSlash(name)) {
+		isData := relErr == nil && t.isData(filepath.ToSlash(name))
+		if isPrivate(d.Name()) || (d.IsDir() && isEnvironment(file)) || isData {
 			if d.IsDir() {
 				return fs.SkipDir
 			}
@@ -196,7 +202,7 @@ func (t *Tree) add(name string, tracked bool) {
 		return
 	}
 	st, err := os.Lstat(filepath.Join(t.Root, filepath.FromSlash(name)))
-	if err != nil || !st.Mode().IsRegular() && st.Mode()&fs.ModeSymlink == 0 {
+	if err != nil || (!st.Mode().IsRegular() && st.Mode()&fs.ModeSymlink == 0) {
 		return
 	}
 	if !tracked && (st.Size() > maxUntracked || slices.Contains(checkpoints, strings.ToLower(filepath.Ext(name)))) {
@@ -274,5 +280,6 @@ func isHome(dir string) bool {
 // OwnedBySwath reports whether swath manages the files of a directory inside a project. That is a swath home or, if the
 // project directory is itself the home, one of the subdirectories that hold the files of trials.
 func OwnedBySwath(dir string) bool {
-	return isHome(dir) || slices.Contains([]string{"worker", "artifacts", "checkpoints", "logs", "code"}, filepath.Base(dir)) && isHome(filepath.Dir(dir))
+	hasNameInHome := slices.Contains([]string{"worker", "artifacts", "checkpoints", "logs", "code"}, filepath.Base(dir))
+	return isHome(dir) || (hasNameInHome && isHome(filepath.Dir(dir)))
 }

@@ -89,7 +89,8 @@ func (c *curves) isStartupValue(earlier []Placed, own Placed) bool {
 		begin, end := curve[0], curve[len(curve)-1]
 		if first.stated == protocol.Nowhere && own.stated == protocol.Nowhere {
 			ordered, isCurve := first.source == begin.source, len(curve) > 1 && inOneAttempt(begin, curve[1])
-			if ordered && first.line < begin.line && (isCurve || begin.stated != protocol.Nowhere) || !ordered && isCurve {
+			precedesCurve := ordered && first.line < begin.line && (isCurve || begin.stated != protocol.Nowhere)
+			if precedesCurve || (!ordered && isCurve) {
 				return true
 			}
 			continue

@@ -66,7 +66,7 @@ func killNoted(attemptDir string) (bool, error) {
 	} else if err != nil {
 		return false, fmt.Errorf("look for an orphan: %w", err)
 	}
-	if note.PID <= 1 || note.Birth == "" || note.Birth != birth(note.PID) || note.Place != "" && note.Place != Place(attemptDir) {
+	if !note.isRunningIn(attemptDir) {
 		Unnote(attemptDir)
 		return false, nil
 	}
@@ -78,4 +78,10 @@ func killNoted(attemptDir string) (bool, error) {
 	_ = leader.Release() // it is no child of ours to wait for
 	Unnote(attemptDir)
 	return true, nil
+}
+
+// isRunningIn reports whether the recorded process still exists, and belongs to this directory instead of the original of a copy.
+func (f processFile) isRunningIn(attemptDir string) bool {
+	isRunning := f.PID > 1 && f.Birth != "" && f.Birth == birth(f.PID)
+	return isRunning && (f.Place == "" || f.Place == Place(attemptDir))
 }

@@ -82,7 +82,8 @@ func lookProgram(name, dir, path string) (string, error) {
 	if !filepath.IsAbs(file) {
 		file = filepath.Join(dir, name)
 	}
-	if strings.Contains(name, "/") || runtime.GOOS == "windows" && strings.Contains(name, `\`) {
+	isWindowsPath := runtime.GOOS == "windows" && strings.Contains(name, `\`)
+	if strings.Contains(name, "/") || isWindowsPath {
 		path, looked = "", "for "+file
 	} else if runtime.GOOS == "windows" { // knows the extensions
 		if file, err := osexec.LookPath(name); err == nil {

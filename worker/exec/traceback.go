@@ -98,7 +98,8 @@ func exceptions(lines []string) (all []raised) {
 			nonFatal: strings.HasPrefix(before, "Exception ignored in") || strings.HasPrefix(before, "Exception in thread"),
 		}
 		flat := r.at < len(lines) && strings.HasPrefix(lines[r.at], "File ") // some launchers take the indentation away
-		for r.at < len(lines) && (indented(lines[r.at]) || flat && !exception().MatchString(lines[r.at])) {
+		isFrame := func(line string) bool { return indented(line) || (flat && !exception().MatchString(line)) }
+		for r.at < len(lines) && isFrame(lines[r.at]) {
 			r.at++
 		}
 		if r.at == len(lines) {

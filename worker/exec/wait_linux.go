@@ -37,7 +37,8 @@ func awaitEnd(p *os.Process) {
 	_ = conn.Read(func(fd uintptr) bool {
 		list := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}
 		n, err := unix.Poll(list, 0)
-		return err != nil && err != unix.EINTR || n > 0
+		failed := err != nil && err != unix.EINTR
+		return failed || n > 0
 	})
 	// Package os waits on the same file, and may still have to block: if the runtime cannot poll it, or until a debugger releases the process.
 	_ = conn.Control(func(fd uintptr) { _ = unix.SetNonblock(int(fd), false) })

@@ -155,7 +155,8 @@ func (m Mirror) copies(name string, e fs.DirEntry) bool {
 // planEntry returns the steps for an entry of the project. exists says that To has one of that name, with a mode.
 func (m Mirror) planEntry(name string, e fs.DirEntry, mode fs.FileMode, exists bool, budget *int) []step {
 	isNeeded := func() bool { return mode.IsDir() || holds(m.Needs, name) }
-	isDirectory := e.IsDir() || e.Type()&fs.ModeSymlink != 0 && isNeeded() && fileio.IsDir(m.from(name))
+	isNeededLinkToDir := e.Type()&fs.ModeSymlink != 0 && isNeeded() && fileio.IsDir(m.from(name))
+	isDirectory := e.IsDir() || isNeededLinkToDir
 	switch {
 	case e.Name() == "__pycache__":
 	case exists && !mode.IsDir():

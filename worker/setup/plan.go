@@ -94,7 +94,8 @@ func (p *Plan) file(name string) (string, bool) {
 func (p *Plan) split(text string, depth int) (steps []step) {
 	for text = strings.TrimSpace(text); text != ""; {
 		m := simpleCommand().FindStringSubmatch(text)
-		if m == nil || m[2] == "&&" && strings.Contains(text, "||") || depth > maxNesting {
+		hasFallback := m != nil && m[2] == "&&" && strings.Contains(text, "||")
+		if m == nil || hasFallback || depth > maxNesting {
 			return append(steps, step{text, usesCode})
 		}
 		first := strings.TrimSpace(m[1])

@@ -25,7 +25,10 @@ var (
 
 func isModel(path string) bool {
 	isNamed := modelName().MatchString(filepath.Base(filepath.Dir(path)) + "/" + filepath.Base(path))
-	return modelFormat().MatchString(path) && (isNamed || !isCacheName(path)) || anyFormat().MatchString(path) && isNamed && !isCacheName(path)
+	if modelFormat().MatchString(path) {
+		return isNamed || !isCacheName(path)
+	}
+	return anyFormat().MatchString(path) && isNamed && !isCacheName(path)
 }
 
 // appendTime keeps the first times of a series, which is enough to compare it with others.

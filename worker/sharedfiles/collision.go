@@ -37,7 +37,11 @@ func (t *Trial) Collision(completed bool) *Collision {
 		sharesSecond := w.sharesSecond(kin)
 		for _, path := range kin {
 			f := w.files[path]
-			if sharesSecond && f.crowded || f.replaced && w.isShared(f, kin, family == w.relative(path)) && !w.mayBeUsers(path) {
+			collides := sharesSecond && f.crowded
+			if !collides {
+				collides = f.replaced && w.isShared(f, kin, family == w.relative(path)) && !w.mayBeUsers(path)
+			}
+			if collides {
 				c.Files, c.Concurrent = append(c.Files, path), c.Concurrent || f.crowded
 			}
 		}
@@ -63,7 +67,10 @@ func (t *Trial) dependsOn(path string) bool {
 	}
 	for key := range f.all {
 		if writer := t.watcher.trials[key]; writer != nil && len(f.all) == 1 {
-			return f.replaced && f.writes > 2 || writer.result == t.result && !reflect.DeepEqual(writer.params, t.params) && !isCacheName(path)
+			if f.replaced && f.writes > 2 {
+				return true
+			}
+			return writer.result == t.result && !reflect.DeepEqual(writer.params, t.params) && !isCacheName(path)
 		}
 	}
 	return false
@@ -92,7 +99,7 @@ func (w *Watcher) isShared(f *file, kin []string, isFixed bool) bool {
 		maps.Copy(created, w.files[path].first)
 	}
 	for key := range f.any {
-		if t := w.trials[key]; t != nil && !t.running && (t.completed || t.values > f.firstAt || isFixed && t.values > 0) {
+		if t := w.trials[key]; t != nil && !t.running && t.hasReachedWriteOf(f, isFixed) {
 			writers++
 			if !created[key] {
 				return true
@@ -100,6 +107,11 @@ func (w *Watcher) isShared(f *file, kin []string, isFixed bool) bool {
 		}
 	}
 	return writers > 1 && (len(kin) < writers || w.isSeries(kin))
+}
+
+// hasReachedWriteOf reports whether the trial ran long enough to write a file.
+func (t *Trial) hasReachedWriteOf(f *file, isFixed bool) bool {
+	return t.completed || t.values > f.firstAt || (isFixed && t.values > 0)
 }
 
 // isSeries reports whether a family has the files of epochs, which each trial writes once, instead of those of trials.

@@ -44,8 +44,11 @@ func readSample(path string, before sample) (now sample, differs bool) {
 	}
 	for _, b := range before {
 		data := read(b.offset, b.size)
-		isShorter := len(data) < b.size
-		differs = differs || !isShorter && crc32.ChecksumIEEE(data) != b.sum || isShorter && b.offset == 0 && !bytes.HasPrefix(b.head, data)
+		if len(data) == b.size {
+			differs = differs || crc32.ChecksumIEEE(data) != b.sum
+		} else if b.offset == 0 { // the file is shorter now
+			differs = differs || !bytes.HasPrefix(b.head, data)
+		}
 	}
 	add := func(offset int64) {
 		data := read(offset, blockSize)

@@ -178,7 +178,8 @@ func (t *Trial) Wrote(paths []string) {
 			w.files[path] = &file{}
 		}
 		f := w.files[path]
-		f.replaced = f.replaced || f.writes > 0 && !f.any[t.key]
+		wasWrittenByOthers := f.writes > 0 && !f.any[t.key]
+		f.replaced = f.replaced || wasWrittenByOthers
 		f.noteWrite(trialSet{t.key: true})
 	}
 }
@@ -374,7 +375,7 @@ func (t *Trial) noteReads() {
 			continue
 		}
 		info, err := os.Stat(path)
-		if err != nil || f.unread && fileio.ReadAt(info).Before(info.ModTime()) {
+		if err != nil || (f.unread && fileio.ReadAt(info).Before(info.ModTime())) {
 			continue
 		}
 		if f.unread && !f.any[t.key] {

@@ -103,7 +103,8 @@ func (p *Pool) Enqueue(r *Request) (waiting int) {
 func (p *Pool) Yield(r *Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if r.yielding || len(r.gpus) > 0 && r.state != stateRunning || r.state == stateReleased {
+	waitsWithGPUs := len(r.gpus) > 0 && r.state != stateRunning
+	if r.yielding || waitsWithGPUs || r.state == stateReleased {
 		return
 	}
 	r.yielding = true
@@ -257,7 +258,9 @@ func (p *Pool) fill() {
 			continue
 		}
 		slotless := p.slotless(r)
-		if p.running > 0 && !p.fits(r) || !slotless && (blocked || p.taken >= p.total) {
+		lacksResources := p.running > 0 && !p.fits(r)
+		lacksSlot := !slotless && (blocked || p.taken >= p.total)
+		if lacksResources || lacksSlot {
 			blocked = blocked || !slotless
 			i++
 			continue

@@ -96,7 +96,7 @@ func (u *Uploader) gatherArtifacts(ctx context.Context) {
 		for _, at := range u.current() {
 			_, need := at.needs()
 			g := gathered{at: at, final: need == last}
-			if need == nothing || need == latest && !at.isDue(&at.gathering.looked) {
+			if need == nothing || (need == latest && !at.isDue(&at.gathering.looked)) {
 				continue
 			}
 			if old {
@@ -173,7 +173,9 @@ func (g *gathered) add(dir, path string, info fs.FileInfo, now time.Time) {
 		inHome, _ := filepath.Rel(g.at.up.Home, path) // without a path, the file is copied
 		offer = &wire.ArtifactOffer{Path: filepath.ToSlash(inHome), Modified: info.ModTime(), Sent: sent, Finished: g.at.finished()}
 	}
-	if err != nil || sent && offer == nil || !g.final && now.Sub(info.ModTime()) < quietFor<<min(was.times, 20) {
+	isUpToDate := sent && offer == nil
+	isBeingWritten := !g.final && now.Sub(info.ModTime()) < quietFor<<min(was.times, 20)
+	if err != nil || isUpToDate || isBeingWritten {
 		return
 	}
 	if was.times == 0 {

@@ -100,7 +100,7 @@ func countersIn(lines []string) counters {
 		}
 	}
 	_, hasEpochs := found["epoch"] // the others may then count within an epoch, although the output has too few epochs to show it
-	maps.DeleteFunc(found, func(name string, c counter) bool { return c.fell || c.Gap == 0 || hasEpochs && name != "epoch" })
+	maps.DeleteFunc(found, func(name string, c counter) bool { return c.fell || c.Gap == 0 || (hasEpochs && name != "epoch") })
 	return found
 }
 

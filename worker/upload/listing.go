@@ -76,7 +76,8 @@ func hasLogName(name string) bool {
 // isLog reports whether the file at a path is known to be a log.
 func (at *Attempt) isLog(path string) bool {
 	g := at.saving.scanner.growing[path]
-	return hasLogName(filepath.Base(path)) || g != nil && g.appends >= logAppends
+	isAppendedTo := g != nil && g.appends >= logAppends
+	return hasLogName(filepath.Base(path)) || isAppendedTo
 }
 
 // scan lists the checkpoint directory. Unless now is set, it may return the previous listing.
@@ -130,8 +131,11 @@ func (at *Attempt) list(root string, visit func(path string, info fs.FileInfo)) 
 		l.entries++
 		if !d.Type().IsRegular() {
 			modified = time.Time{} // a restored link has no time of its own
-		} else if l.size += info.Size(); visit != nil {
-			visit(path, info)
+		} else {
+			l.size += info.Size()
+			if visit != nil {
+				visit(path, info)
+			}
 		}
 		entry := binary.AppendVarint(binary.AppendVarint([]byte(path), info.Size()), modified.UnixNano())
 		_, _ = hash.Write(entry) // never fails
@@ -173,7 +177,7 @@ func later(a, b time.Time) time.Time {
 func (at *Attempt) noteWrite(path string, before, size int64) {
 	s := &at.saving.scanner
 	g, tail := s.growing[path], readTail(path, size)
-	if size < before || !isText(tail) || g != nil && g.tail != nil && !bytes.Equal(readTail(path, g.size), g.tail) {
+	if size < before || !isText(tail) || g.wasRewritten(path) {
 		delete(s.growing, path)
 		return
 	}
@@ -208,6 +212,11 @@ func (at *Attempt) noteWrite(path string, before, size int64) {
 	}
 }
 
+// wasRewritten reports whether the file no longer has the bytes that it ended with. g may be nil.
+func (g *growth) wasRewritten(path string) bool {
+	return g != nil && g.tail != nil && !bytes.Equal(readTail(path, g.size), g.tail)
+}
+
 // moment returns the current lengths of the attempt's report and output.
 func (at *Attempt) moment() (now exec.Moment) {
 	printed, _ := at.printedSizes() // checkAnnounced reports the error
@@ -238,7 +247,8 @@ func readRange(path string, from, to int64) []byte {
 // isText reports whether bytes are text, in UTF-8 or an 8-bit encoding.
 func isText(b []byte) bool {
 	const escape = 0x1b
-	return len(b) > 0 && !slices.ContainsFunc(b, func(c byte) bool { return c < '\b' || c > '\r' && c < ' ' && c != escape })
+	isControl := func(c byte) bool { return c < '\b' || (c > '\r' && c < ' ' && c != escape) }
+	return len(b) > 0 && !slices.ContainsFunc(b, isControl)
 }
 
 // isEmpty reports whether a directory has no entries, or cannot be read.

@@ -85,10 +85,14 @@ func (u *Uploader) load() error {
 	for _, parent := range []string{u.unsentDir(), u.cachedDir()} {
 		entries, _ := os.ReadDir(parent) // it was just created
 		for _, e := range entries {
+			if e.IsDir() {
+				continue
+			}
 			path := filepath.Join(parent, e.Name())
 			dir := strings.TrimSuffix(path, filepath.Ext(path))
 			// Records without their directory, and temporary files of an interrupted write, are of no use.
-			if !e.IsDir() && (!fileio.IsDir(dir) && attemptName.MatchString(filepath.Base(dir)) || filepath.Ext(path) == ".tmp") {
+			isOrphan := !fileio.IsDir(dir) && attemptName.MatchString(filepath.Base(dir))
+			if isOrphan || filepath.Ext(path) == ".tmp" {
 				_ = os.Remove(path) // the next agent tries again
 			}
 		}

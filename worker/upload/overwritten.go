@@ -43,7 +43,8 @@ func (at *Attempt) linesUntilNow(a *announced) ([]byte, error) {
 			return nil, bundle.ErrChanged
 		}
 		_, errorIsMetric := protocol.ParseNumber(string(fields["error"]))
-		if fields["end"] != nil || fields["error"] != nil && !errorIsMetric || !bytes.HasSuffix(line, []byte("\n")) {
+		reportsError := fields["error"] != nil && !errorIsMetric
+		if fields["end"] != nil || reportsError || !bytes.HasSuffix(line, []byte("\n")) {
 			break // the next attempt must not inherit this attempt's end
 		}
 		end += int64(len(line))

@@ -109,7 +109,7 @@ func (at *Attempt) unsent() *localDir {
 // changedSinceRestore reports whether the script has saved anything itself.
 func (at *Attempt) changedSinceRestore(l listing) bool {
 	r := at.restored()
-	return r.Report == 0 || l.written.After(r.Written) && at.advanced()
+	return r.Report == 0 || (l.written.After(r.Written) && at.advanced())
 }
 
 // describe makes a snapshot the directory's checkpoint.

@@ -23,7 +23,8 @@ import (
 //
 // After an error the script must not start, because it would train from the beginning; [Attempt.Resumption] tells the coordinator.
 func (at *Attempt) Restore(ctx context.Context, start wire.Start) error {
-	if at.up.Transfer == nil || start.From == nil && start.LocalSince == 0 {
+	hasNoCheckpoint := start.From == nil && start.LocalSince == 0
+	if at.up.Transfer == nil || hasNoCheckpoint {
 		return nil
 	}
 	err := at.restore(ctx, start)
@@ -64,7 +65,8 @@ func (at *Attempt) restore(ctx context.Context, start wire.Start) error {
 			at.Log.Info("resuming from an unsent checkpoint", "step", d.Step, "dir", d.path)
 			return at.noteRestored(s.ckpt, d.path)
 		}
-		if !isOutdated(err) && !errors.Is(err, bundle.ErrCorrupt) || ctx.Err() != nil {
+		isDamaged := isOutdated(err) || errors.Is(err, bundle.ErrCorrupt)
+		if !isDamaged || ctx.Err() != nil {
 			return err
 		}
 		if !fileio.IsDir(d.path) { // it was just uploaded or superseded, so the coordinator has a newer checkpoint than Start names
@@ -182,11 +184,16 @@ func (c cancelableReader) ReadAt(p []byte, offset int64) (int, error) {
 
 // makeRoom returns an error if a checkpoint does not fit on the disk, even without the cache.
 func (u *Uploader) makeRoom(size int64) error {
-	if hasRoom(u.Dir, size) || u.EmptyCache() && hasRoom(u.Dir, size) {
+	if u.tryMakeRoom(size) {
 		return nil
 	}
 	free, _, _ := fileio.Space(u.Dir)
 	return fmt.Errorf("it has %s, but only %s are free in %s", bytesize.Format(size), bytesize.Format(free), u.Home)
+}
+
+// tryMakeRoom reports whether the disk has so many free bytes. It empties the cache if necessary.
+func (u *Uploader) tryMakeRoom(size int64) bool {
+	return hasRoom(u.Dir, size) || (u.EmptyCache() && hasRoom(u.Dir, size))
 }
 
 // clearRestored removes what a failed restore has left.

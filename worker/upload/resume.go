@@ -95,7 +95,8 @@ func (at *Attempt) advanced() bool {
 	saved := r.Report == 0
 	if !saved {
 		eachFile(at.CheckpointDir, func(path string, info fs.FileInfo) {
-			saved = saved || info.ModTime().After(r.Written) && !at.isLog(path) && 2*info.Size() >= r.Largest
+			isNewSave := info.ModTime().After(r.Written) && !at.isLog(path) && 2*info.Size() >= r.Largest
+			saved = saved || isNewSave
 		})
 	}
 	return saved || at.pointsAfter(exec.Moment{Report: r.Report}, restoredFile)

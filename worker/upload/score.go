@@ -85,8 +85,10 @@ func (at *Attempt) lastSave(name string) saveTimes {
 		}
 	}
 	for path, f := range files {
-		isLater := newest == "" || f.modified > files[newest].modified || f.modified == files[newest].modified && path > newest
-		if isLater && (largest == 0 || !at.isLog(path) && f.size*modelShare >= largest) {
+		winsTie := f.modified == files[newest].modified && path > newest
+		isLater := newest == "" || f.modified > files[newest].modified || winsTie
+		isModel := !at.isLog(path) && f.size*modelShare >= largest
+		if isLater && (largest == 0 || isModel) {
 			newest = path
 		}
 	}
@@ -124,7 +126,9 @@ func (at *Attempt) scoreOf(a *announced, stated *exec.Placed) score {
 	// Times tell nothing about a fast script, but if it names its checkpoints, its report has the order.
 	isStated := func(v sighting) bool {
 		apart := v.latest.Sub(saved.ended).Abs()
-		return v.Step == stated.Step && apart <= sameTime || v.Step >= stated.Step && v.count > 1 && apart <= instant
+		isSimultaneous := v.Step == stated.Step && apart <= sameTime
+		isInSamePoll := v.Step >= stated.Step && v.count > 1 && apart <= instant
+		return isSimultaneous || isInSamePoll
 	}
 	switch {
 	case named && stated != nil && slices.ContainsFunc(seen.list, isStated):
@@ -178,7 +182,7 @@ func (s sightings) pair(saved saveTimes, now time.Time, finished bool) (own *sig
 		return -1
 	})
 	final = next < n || finished
-	if n == 0 || saved.ended.IsZero() || next == 0 && s.dropped {
+	if n == 0 || saved.ended.IsZero() || (next == 0 && s.dropped) {
 		return nil, final
 	}
 	if last := &s.list[n-1]; finished && s.endsWith(saved) {
@@ -202,7 +206,8 @@ func (s sightings) pair(saved saveTimes, now time.Time, finished bool) (own *sig
 		if before.farthest(saved) <= instant && next == n { // the time since the start is no epoch, but it shows that they are not short
 			toNext = max(toNext, before.earliest.Sub(s.began))
 		}
-		if isOwn(before, toNext, !savesFirst) || next < n && s.list[next].Value == before.Value && s.list[next].count == 1 {
+		nextIsEqual := next < n && s.list[next].Value == before.Value && s.list[next].count == 1
+		if isOwn(before, toNext, !savesFirst) || nextIsEqual {
 			return before, true
 		}
 	}

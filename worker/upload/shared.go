@@ -72,7 +72,10 @@ func (u *Uploader) manageShared(ctx context.Context) {
 				due = true
 			case <-tick.C:
 				dir, _, _ := u.sharing.place()
-				due = failed || dir != "" && (time.Since(last) > listEvery || u.sharedChanged())
+				due = failed
+				if !due && dir != "" {
+					due = time.Since(last) > listEvery || u.sharedChanged()
+				}
 			}
 		}
 		failed = u.collectShared(ctx) != nil
@@ -165,7 +168,8 @@ func (u *Uploader) reportShared(ctx context.Context) (store *sharedstore.Store, 
 		if old {
 			dir, store = "", nil
 		}
-		again = dir != "" && (dir != s.dir || orders.Namespace != s.own || orders.MayCreate && !created)
+		mayCreateNow := orders.MayCreate && !created
+		again = dir != "" && (dir != s.dir || orders.Namespace != s.own || mayCreateNow)
 		s.dir = dir
 		s.own = orders.Namespace
 		s.answered = s.answered || !again

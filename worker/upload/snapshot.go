@@ -143,7 +143,8 @@ func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, erro
 		return nil, err
 	}
 	s.ckpt.Size, s.ckpt.Links = s.bundle.Size(), s.bundle.HasLinks()
-	s.ckpt.Tentative = s.overwritten || !named && !at.finished() && !at.pointsAfter(last.At, announcedFile)
+	isUnconfirmed := !named && !at.finished() && !at.pointsAfter(last.At, announcedFile)
+	s.ckpt.Tentative = s.overwritten || isUnconfirmed
 	return s, nil
 }
 
@@ -179,11 +180,9 @@ func (at *Attempt) freeze(ctx context.Context, s *snapshot) error {
 		s.unstage()
 		return errors.Join(err, ctx.Err())
 	}
-	// The script needs room for its next checkpoint, too.
-	fits := func() bool { return hasRoom(at.up.Dir, 2*s.bundle.Size()) }
 	part := filepath.Join(at.up.packedDir(), filepath.Base(at.Dir)+partSuffix)
 	packed := false
-	if s.staged == nil && (fits() || at.up.EmptyCache() && fits()) {
+	if s.staged == nil && at.up.tryMakeRoom(2*s.bundle.Size()) { // the script needs room for its next checkpoint, too
 		err := s.identify(s.bundle.Pack(ctx, part))
 		if isOutdated(err) || ctx.Err() != nil {
 			return errors.Join(err, removeFile(part), ctx.Err())
@@ -197,7 +196,8 @@ func (at *Attempt) freeze(ctx context.Context, s *snapshot) error {
 	}
 	// The bundle may have the next save, or a part of it. A named checkpoint may be removed once it is packed.
 	now := at.list(filepath.Join(at.CheckpointDir, s.Name), nil)
-	if now.written.After(s.written) || !at.saving.reader.Named && now.savedSignature != s.savedSignature {
+	directoryChanged := !at.saving.reader.Named && now.savedSignature != s.savedSignature
+	if now.written.After(s.written) || directoryChanged {
 		s.unstage()
 		return errors.Join(bundle.ErrChanged, removeFile(part))
 	}

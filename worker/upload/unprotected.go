@@ -27,7 +27,9 @@ func (at *Attempt) noteProgress(news bool) {
 	l := s.scanner.last
 	if !s.reader.Named && l.signature != s.noted {
 		s.noted = l.signature
-		if s.last != nil && l.saved.After(s.last.written) || s.last == nil && !l.saved.IsZero() && at.changedSinceRestore(listing{written: l.saved}) {
+		savedAgain := s.last != nil && l.saved.After(s.last.written)
+		savedFirst := s.last == nil && !l.saved.IsZero() && at.changedSinceRestore(listing{written: l.saved})
+		if savedAgain || savedFirst {
 			news = true
 		}
 	}

@@ -56,7 +56,10 @@ func (v *View) build(p Project) (err error) {
 // isData reports whether a file that the command names is neither a script nor a program, such as a dataset or a model.
 func isData(file string) bool {
 	info, err := os.Stat(file)
-	return err != nil || !code.IsScript(file) && (info.Mode()&0o111 == 0 || filepath.Ext(file) != "")
+	if err != nil {
+		return true
+	}
+	return !code.IsScript(file) && (info.Mode()&0o111 == 0 || filepath.Ext(file) != "")
 }
 
 func (v *View) copySource(name string) error {

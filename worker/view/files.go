@@ -22,7 +22,7 @@ func (v *View) duplicate(from, to string, info fs.FileInfo, share bool) error {
 		return nil
 	}
 	_, err := copyAndStat(from, to)
-	v.copies = v.copies || share && err == nil
+	v.copies = v.copies || (share && err == nil)
 	return err
 }
 

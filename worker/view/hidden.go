@@ -39,7 +39,7 @@ func (s *state) eachHidden(visit func(name string, info fs.FileInfo)) (more bool
 		for _, e := range entries {
 			name := path.Join(dir, e.Name())
 			isOutput, leadsToOutput := s.Outputs.Covers(name), s.Outputs.Below(name)
-			if !isOutput && !leadsToOutput || e.Name() == "__pycache__" {
+			if (!isOutput && !leadsToOutput) || e.Name() == "__pycache__" {
 				continue
 			}
 			left--

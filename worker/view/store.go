@@ -123,7 +123,8 @@ func (v *View) storeFile(name string, info fs.FileInfo) error {
 
 // isMirror reports whether a stored file is the output itself or, on a file system without hard links, a current copy.
 func (v *View) isMirror(output, stored fs.FileInfo) bool {
-	return os.SameFile(output, stored) || v.copies && stampOf(output) == stampOf(stored)
+	isCurrentCopy := v.copies && stampOf(output) == stampOf(stored)
+	return os.SameFile(output, stored) || isCurrentCopy
 }
 
 // unstore removes a stored output, and the directories that this leaves empty.

@@ -228,7 +228,7 @@ func (v *View) walk(root string, enter func(dir string) bool, visit func(name st
 			return nil
 		case err != nil:
 			return err
-		case d.IsDir() && (d.Name() == "__pycache__" || name != root && !enter(name)):
+		case d.IsDir() && d.Name() == "__pycache__", d.IsDir() && name != root && !enter(name):
 			return fs.SkipDir
 		case d.IsDir() || !v.isOwn(name, info):
 			return nil

@@ -128,7 +128,11 @@ func (t *Templates) Close() {
 // over reports whether another template should take this one's place. A template that was of no use is not worth
 // another one soon.
 func (t *template) over() bool {
-	return t.ended() && (t.forks.Load() > 0 && !t.idle || time.Since(t.began) > retry)
+	if !t.ended() {
+		return false
+	}
+	wasUseful := t.forks.Load() > 0 && !t.idle
+	return wasUseful || time.Since(t.began) > retry
 }
 
 func (t *template) ended() bool {
