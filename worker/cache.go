@@ -36,6 +36,8 @@ type dirCache struct {
 
 	// variables has a setup.Result for each key of variablesKey. They may name this job, so no later agent gets them.
 	variables sync.Map
+	// announced has the names of the copies that were reported to the coordinator.
+	announced sync.Map
 
 	// mirrors keeps the layout of a project's snapshots the same, although it depends on the size of a directory.
 	mirrors memo.Cache[[2]string, mirror.Mirror]
@@ -45,7 +47,6 @@ type dirCache struct {
 	stateMu      sync.Mutex // guards what follows
 	fingerprints memo.Cache[string, cachedFingerprint]
 	progress     map[string]*copyProgress
-	announced    map[string]bool // the copies that were reported to the coordinator
 }
 
 // making is a directory that is made ready once.

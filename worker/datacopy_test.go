@@ -180,7 +180,7 @@ func TestDataQuotaEvictsTheLeastRecentlyUsedCopyThatNoTrialNeeds(t *testing.T) {
 		err = errors.Join(err, a.cache.removeUnlessUsed(filepath.Join(a.cache.dir, "used")))
 		var left []string
 		for _, name := range names {
-			if isThere(filepath.Join(a.cache.dir, name)) {
+			if fileio.Exists(filepath.Join(a.cache.dir, name)) {
 				left = append(left, name)
 			}
 		}

@@ -123,13 +123,13 @@ func (at *attempt) useSubmitted() (problem string, err error) {
 	active := code.ActiveEnviron(env)
 	isChosen := active != "" && !code.IsCondaBase(env, active)
 	switch {
-	case active == c.Env || sameDir(active, dir):
+	case active == c.Env || sameFile(active, dir):
 		return "", nil
 	case dir == "":
 		return "which it does not have; hint: create the environment there, or install or activate one with setup in the sweep file", nil
 	case isChosen && c.Host != hostname(0) && code.IsCondaBase(nil, dir):
 		return "which is only Conda's base; hint: submit the sweep in the project's environment, or activate one with setup in the sweep file", nil
-	case isChosen && os.Getenv(environ.FromLogin) == "" && !sameDir(active, loginEnviron()):
+	case isChosen && os.Getenv(environ.FromLogin) == "" && !sameFile(active, loginEnviron()):
 		return "because it was started in another one; hint: deactivate that environment before you start swath there", nil
 	}
 	at.program.env = code.Activate(env, dir)
@@ -149,12 +149,6 @@ var loginEnviron = sync.OnceValue(func() string {
 	env, _ := environ.Login(context.Background(), fresh, true) // then the worker's environment stays, with a warning
 	return code.ActiveEnviron(env)
 })
-
-func sameDir(a, b string) bool {
-	first, errA := os.Stat(a)
-	second, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(first, second)
-}
 
 var (
 	// choosesPython matches a command or a shell script that selects an environment itself.

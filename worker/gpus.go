@@ -77,10 +77,7 @@ func (g *gpus) unavailable(shares []sweeps.GPUShare) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, s := range shares {
-		mine := false
-		for _, d := range g.set.Devices {
-			mine = mine || d.ID == s.GPU
-		}
+		mine := slices.ContainsFunc(g.set.Devices, func(d gpu.Device) bool { return d.ID == s.GPU })
 		if busy, left := g.state(s.GPU); !mine || (busy != "" && left == 0) {
 			return true
 		}

@@ -2,11 +2,8 @@ package worker
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 
-	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/worker/exec"
 )
@@ -28,7 +25,7 @@ func (at *attempt) watchSilence() {
 				return
 			case <-time.After(wait):
 			}
-			last := at.lastWritten()
+			last := exec.LastWritten(at.dir)
 			if began.After(last) {
 				last = began
 			}
@@ -39,14 +36,4 @@ func (at *attempt) watchSilence() {
 			}
 		}
 	})
-}
-
-// lastWritten is when the attempt last wrote output or a report; zero if it never did.
-func (at *attempt) lastWritten() (last time.Time) {
-	for _, path := range []string{exec.ReportFile(at.dir), filepath.Join(at.dir, wire.Stdout), filepath.Join(at.dir, wire.Stderr)} {
-		if st, err := os.Stat(path); err == nil && st.Size() > 0 && st.ModTime().After(last) {
-			last = st.ModTime()
-		}
-	}
-	return last
 }

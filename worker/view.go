@@ -118,9 +118,6 @@ func (at *attempt) adoptView() {
 
 // closeView stores the outputs of an attempt whose script has ended, and warns if they were not private.
 func (at *attempt) closeView(out sweeps.Outcome) {
-	if at.view == nil {
-		return
-	}
 	if file, keys := at.view.Unread(); file != "" && !at.isSecondary() {
 		at.program.warn(sweeps.WarnUnread, "the script did not read its copy of %s, so it did not get %s; "+
 			"hint: list the file that it reads under `settings`, and let it use a relative path, not an absolute one or that of an installed package",

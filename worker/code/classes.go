@@ -108,7 +108,7 @@ func packageRoots(name string) (roots []string) {
 			}
 			for line := range strings.Lines(string(text)) {
 				if dir := strings.TrimSpace(line); !isHook && dir != "" { // comments and import statements name no directory
-					roots = append(roots, filepath.Join((&Program{dir: site}).abs(dir), name))
+					roots = append(roots, filepath.Join(pathIn(site, dir), name))
 				}
 			}
 		}

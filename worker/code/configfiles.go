@@ -31,12 +31,11 @@ func WithConfigFiles(dir string, task *sweeps.Task, parameters []string, values 
 
 // groupFiles returns the files that values may select in Hydra's config groups, as model=large selects model/large.yaml.
 func groupFiles(dir, groups string, values []any) (files []string) {
-	abs := (&Program{dir: dir}).abs
-	entries, _ := os.ReadDir(abs(groups)) // Hydra reports a missing directory
+	entries, _ := os.ReadDir(pathIn(dir, groups)) // Hydra reports a missing directory
 	for _, group := range entries {
 		for _, v := range values {
 			if choice, _ := v.(string); choice != "" && group.IsDir() {
-				if file := path.Join(groups, group.Name(), choice+".yaml"); fileio.IsFile(abs(file)) {
+				if file := path.Join(groups, group.Name(), choice+".yaml"); fileio.IsFile(pathIn(dir, file)) {
 					files = append(files, file)
 				}
 			}
@@ -56,11 +55,11 @@ func Script(task *sweeps.Task) string {
 
 // Reader returns a function that reads files, with relative paths taken from a directory.
 func Reader(dir string) func(file string) ([]byte, error) {
-	return func(file string) ([]byte, error) { return os.ReadFile((&Program{dir: dir}).abs(file)) }
+	return func(file string) ([]byte, error) { return os.ReadFile(pathIn(dir, file)) }
 }
 
 // NoHydraKeys is [command.Program.NoHydraKeys] for a trial of a program in a directory.
 func NoHydraKeys(dir string, task *sweeps.Task, program *command.Program, params sweeps.Params) []string {
-	isThere := func(name string) bool { return fileio.Exists((&Program{dir: dir}).abs(name)) }
+	isThere := func(name string) bool { return fileio.Exists(pathIn(dir, name)) }
 	return program.NoHydraKeys(Script(task), task.Inputs, params, isThere, Reader(dir))
 }

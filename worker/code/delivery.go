@@ -245,10 +245,10 @@ func (d *Delivery) Copied() string {
 
 // WrongDefault returns the config file that [sweeps.ConfigDefault] edits although the command names another; empty for none.
 func WrongDefault(dir string, task *sweeps.Task, params sweeps.Params) string {
-	values, abs := Values(dir, task), (&Program{dir: dir}).abs
+	values := Values(dir, task)
 	old, _ := Deliver(dir, task, sweeps.ConfigDefault, values, params, params) // after an error, no file is edited
 	now, _ := Deliver(dir, task, sweeps.ConfigNamed, values, params, params)
-	if abs(old.Copied()) == abs(now.Copied()) {
+	if pathIn(dir, old.Copied()) == pathIn(dir, now.Copied()) {
 		return ""
 	}
 	return old.Copied()

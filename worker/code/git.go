@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -42,10 +43,7 @@ func (r *repository) changed() bool {
 		}
 		times = append(times, t)
 	}
-	same := len(times) == len(r.times)
-	for i := range times {
-		same = same && times[i].Equal(r.times[i])
-	}
+	same := slices.EqualFunc(times, r.times, time.Time.Equal)
 	r.times = times
 	return !same
 }

@@ -102,12 +102,11 @@ func modules(roots []string, name string) (paths []string) {
 // Elsewhere returns the directory in which a Python script's own modules are, relative to the directory in which the script is started, if
 // Python does not look there: it looks beside the script. It is empty if all are found, or none.
 func Elsewhere(dir, script string) string {
-	p := Program{dir: dir}
-	source, err := os.ReadFile(p.abs(script))
+	source, err := os.ReadFile(pathIn(dir, script))
 	if err != nil || filepath.Ext(script) != ".py" || strings.Contains(string(source), "sys.path") {
 		return ""
 	}
-	beside := filepath.Dir(p.abs(script))
+	beside := filepath.Dir(pathIn(dir, script))
 	for _, m := range importing.FindAllSubmatch(source, -1) {
 		for name := range strings.SplitSeq(string(m[1])+string(m[3]), ",") {
 			name, _, _ = strings.Cut(strings.TrimSpace(name), " ") // import a.b as c

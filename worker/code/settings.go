@@ -25,7 +25,7 @@ func SetIn(dir string, f command.SettingsFile, params sweeps.Params) (name strin
 
 // readConfig returns a config file, or the only file of a directory, with its path. The text is nil if the format is unknown.
 func readConfig(dir, file string) (string, []byte, error) {
-	path := (&Program{dir: dir}).abs(file)
+	path := pathIn(dir, file)
 	if entries, err := os.ReadDir(path); err == nil && len(entries) == 1 && entries[0].Type().IsRegular() {
 		path = filepath.Join(path, entries[0].Name())
 		file = path
@@ -47,7 +47,7 @@ func Named(dir string, values []any, submitted string) (version string) {
 		name, _ := v.(string)
 		key := " " + strings.Join(strings.Fields(name), "_") + ":"
 		isNotSubmitted := submitted != "" && !strings.Contains(" "+submitted, key)
-		if isNotSubmitted || !fileio.IsFile((&Program{dir: dir}).abs(name)) {
+		if isNotSubmitted || !fileio.IsFile(pathIn(dir, name)) {
 			continue
 		}
 		p := namedFiles.Of([2]string{dir, name}, func() *Program { return Open(dir, []string{name}) })

@@ -42,12 +42,9 @@ func OpenProject(dir string, skip func(name string) bool) *Project {
 		}
 	}
 	p.sources = slices.DeleteFunc(p.sources, func(name string) bool { return !utf8.ValidString(name) || isSkipped(name) || p.isOutput(name) })
-	depth := func(name string) int {
-		return strings.Count(p.fromWork(name), "/") + 3*strings.Count(p.fromWork(name), "../")
-	}
 	depths := map[string]int{}
 	for _, name := range p.sources {
-		depths[name] = depth(name)
+		depths[name] = strings.Count(p.fromWork(name), "/") + 3*strings.Count(p.fromWork(name), "../")
 	}
 	slices.SortFunc(p.sources, func(a, b string) int { return cmp.Or(cmp.Compare(depths[a], depths[b]), cmp.Compare(a, b)) })
 	const sample = 50

@@ -24,6 +24,7 @@ package upload
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -288,12 +289,7 @@ func (at *Attempt) needs() (checkpoint, artifacts need) {
 func (u *Uploader) current() []*Attempt {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	list := make([]*Attempt, 0, len(u.attempts))
-	for at := range u.attempts {
-		list = append(list, at)
-	}
-	slices.SortFunc(list, func(x, y *Attempt) int { return x.Ref.Compare(y.Ref) })
-	return list
+	return slices.SortedFunc(maps.Keys(u.attempts), func(x, y *Attempt) int { return x.Ref.Compare(y.Ref) })
 }
 
 // quietLook is the time between two looks at the directories of an attempt that has long printed nothing.

@@ -240,8 +240,7 @@ func (v *View) walk(root string, enter func(dir string) bool, visit func(name st
 // isOwn reports whether the script made an entry that is no directory. Sockets and pipes have no content, and do not count.
 func (v *View) isOwn(name string, info fs.FileInfo) bool {
 	if info.Mode()&fs.ModeSymlink != 0 {
-		target, _ := os.Readlink(v.inView(name)) // a link that is gone is not the view's either
-		return target != v.inProject(name)
+		return linkTarget(v.inView(name)) != v.inProject(name)
 	}
 	original, isCopy := v.Copies[name]
 	return info.Mode().IsRegular() && (!isCopy || original != stampOf(info))
