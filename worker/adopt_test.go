@@ -213,7 +213,7 @@ func testReleasedRecord(t *testing.T, source string) {
 	first := startFar(t, home, c.listen())
 	c.start(o.Start)
 	o.pid()
-	file := filepath.Join(home, "worker", "0", "attempts", attemptDir(o.Ref), attemptFile)
+	file := filepath.Join(home, "worker", "0", "attempts", attemptDirName(o.Ref), attemptFile)
 	var known map[string]any
 	testutil.Until(t, "the record", func() bool { return fileio.ReadJSON(file, &known) == nil })
 	first.signal(syscall.SIGKILL)
@@ -407,19 +407,19 @@ func TestWaitingTrialsOfAKilledAgentAreSentAgain(t *testing.T) {
 // One failure to start a keeper, as on a machine that was paused, is not for ever.
 func TestAnotherKeeperIsTriedLater(t *testing.T) {
 	t.Parallel()
-	l := launcher{place: t.TempDir(), binary: filepath.Join(t.TempDir(), "missing"), log: slog.New(slog.DiscardHandler)}
-	if l.keeper() != nil {
+	l := launcher{agentDir: t.TempDir(), binary: filepath.Join(t.TempDir(), "missing"), log: slog.New(slog.DiscardHandler)}
+	if l.ensureKeeper() != nil {
 		t.Fatal("a program that is missing is a keeper")
 	}
 	l.binary = self(t)
-	if l.keeper() != nil {
+	if l.ensureKeeper() != nil {
 		t.Error("a keeper is tried at once again: each trial would wait for it")
 	}
-	l.failed = l.failed.Add(-keeperPause)
-	if l.keeper() == nil {
+	l.failedAt = l.failedAt.Add(-keeperRetryDelay)
+	if l.ensureKeeper() == nil {
 		t.Fatal("no keeper is tried again")
 	}
-	l.quit()
+	l.stopKeeper()
 }
 
 // Only a trial itself reports through the server for W&B's client, also after its agent was replaced. A trial that a released
@@ -442,7 +442,7 @@ func TestWandbTakesValuesOnlyFromTheTrial(t *testing.T) {
 	}
 	addresses := [2]string{}
 	record := func(m wire.Start) string {
-		return filepath.Join(home, "worker", "0", "attempts", attemptDir(m.Ref), attemptFile)
+		return filepath.Join(home, "worker", "0", "attempts", attemptDirName(m.Ref), attemptFile)
 	}
 	for i, m := range trials {
 		testutil.Until(t, "the address and the record", func() bool {
@@ -464,7 +464,7 @@ func TestWandbTakesValuesOnlyFromTheTrial(t *testing.T) {
 	run(t, newAgent(t, c, home, func(cfg *Config) { cfg.Binary = self(t) }))
 	c.until("a second session", func() bool { return len(c.hellos) > 1 })
 	for i, m := range trials {
-		guess := addresses[i][:strings.LastIndexByte(addresses[i], '/')+1] + attemptDir(m.Ref)
+		guess := addresses[i][:strings.LastIndexByte(addresses[i], '/')+1] + attemptDirName(m.Ref)
 		for base, loss := range map[string]string{addresses[i]: "1", guess: "2"} {
 			body := `{"files": {"wandb-history.jsonl": {"offset": 0, "content": ["{\"loss\": ` + loss + `, \"_step\": 0}"]}}}`
 			resp, err := http.Post(base+"/files/e/p/r"+loss+"/file_stream", "application/json", strings.NewReader(body))

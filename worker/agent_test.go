@@ -157,7 +157,7 @@ printf $i > %s`, enough.path, count))
 	}
 }
 
-func TestTrainersGoOnWithoutCoordinator(t *testing.T) {
+func TestTrainersContinueWithoutCoordinator(t *testing.T) {
 	t.Parallel()
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
@@ -171,7 +171,7 @@ func TestTrainersGoOnWithoutCoordinator(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitFile(t, dir+"/b")
-	<-r.find(m.Ref).done
+	<-r.findAttempt(m.Ref).done
 	c.mu.Lock()
 	c.down = false
 	c.mu.Unlock()
@@ -398,7 +398,7 @@ func TestEndSurvivesTheAgent(t *testing.T) {
 	m := shell(9, "seq 1 3000 | sed 's/^/loss=/'\nexit 3")
 	c.start(m)
 	c.until("the points", func() bool { return len(c.points[m.Ref]) == 3000 })
-	<-a.find(m.Ref).done
+	<-a.findAttempt(m.Ref).done
 	r.stop()
 
 	c.do(func() { c.keepEnds = false })
@@ -442,7 +442,7 @@ func TestTrainerOfAKilledAgentIsLost(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Nothing was ever started in this one; the agent died while it wrote it down.
-	half := filepath.Join(a.home.attempts(), "s1-11-1")
+	half := filepath.Join(a.home.attemptsDir(), "s1-11-1")
 	if err := os.MkdirAll(half, 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -507,7 +507,7 @@ func TestASecondAgentGivesUp(t *testing.T) {
 	c = newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GiveUp = time.Millisecond }))
 	c.until("a session", func() bool { return len(c.hellos) == 1 })
-	testutil.Until(t, "it to know that it was accepted", r.Agent.ready.Load)
+	testutil.Until(t, "it to know that it was accepted", r.Agent.wasAccepted.Load)
 	c.do(func() { c.refuse = refused })
 	c.disconnect(false)
 	c.until("it to be refused often", func() bool { return c.sessions > 5 })

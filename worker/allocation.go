@@ -30,12 +30,12 @@ func (d *trialDurations) record(id sweeps.SweepID, ran time.Duration) {
 	d.longest = max(d.longest, ran)
 }
 
-// tooLate reports why no more trials should start before the machine is taken away; empty if one may. If trials take nearly as long as the
+// tooLateReason reports why no more trials should start before the machine is taken away; empty if one may. If trials take nearly as long as the
 // machine is there in all, no time is better than now: they resume from a checkpoint, if at all.
-func (d *trialDurations) tooLate(now, until time.Time, lent time.Duration) string {
+func (d *trialDurations) tooLateReason(now, until time.Time, allocationLength time.Duration) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	neverFits := lent > 0 && d.longest > lent/10*9
+	neverFits := allocationLength > 0 && d.longest > allocationLength/10*9
 	if until.IsZero() || now.Add(d.longest).Before(until) || neverFits {
 		return ""
 	}
@@ -44,32 +44,34 @@ func (d *trialDurations) tooLate(now, until time.Time, lent time.Duration) strin
 
 // TooLate says why the agent, which holds no attempt, will begin none before its machine is taken away; empty if it may.
 func (a *Agent) TooLate() string {
-	if len(a.held()) > 0 {
+	if len(a.heldAttempts()) > 0 {
 		return ""
 	}
-	return a.tooLate()
+	return a.tooLateReason()
 }
 
-// tooLate is trialDurations.tooLate for the current time.
-func (a *Agent) tooLate() string { return a.durations.tooLate(time.Now(), a.cfg.Until, a.cfg.Lent) }
+// tooLateReason is trialDurations.tooLateReason for the current time.
+func (a *Agent) tooLateReason() string {
+	return a.durations.tooLateReason(time.Now(), a.cfg.Until, a.cfg.Lent)
+}
 
 // warningLead is how long before the time for saving a launcher's job may get its signal.
 const warningLead = 2*time.Minute + 10*time.Second
 
-// blameTimeLimit names the end of the allocation if that has preempted the attempt.
-func (at *attempt) blameTimeLimit(out sweeps.Outcome, now time.Time) sweeps.Outcome {
+// attributeToTimeLimit names the end of the allocation if that has preempted the attempt.
+func (at *attempt) attributeToTimeLimit(out sweeps.Outcome, now time.Time) sweeps.Outcome {
 	cfg := at.agent.cfg
 	lead := cmp.Or(at.task.Grace, cfg.Grace, exec.DefaultGrace) + warningLead
 	if out.Class != sweeps.ClassPreempted || cfg.Until.IsZero() || cfg.InRun || cfg.Until.Sub(now) > lead {
 		return out
 	}
-	length := cmp.Or(cfg.Lent, cfg.Until.Sub(at.agent.started))
+	length := cmp.Or(cfg.Lent, cfg.Until.Sub(at.agent.startTime))
 	shown := length.Round(time.Second)
 	if length > 50*time.Second {
 		shown = length.Round(time.Minute) // older versions of Slurm say only how much time is left
 	}
 	out.Message = fmt.Sprintf("its job reached the time limit of %s", shown)
 	const startUp = 10 * time.Second
-	out.Outlasted = cfg.Until.Sub(at.slotted) >= length-max(length/10, startUp)
+	out.Outlasted = cfg.Until.Sub(at.slotSince) >= length-max(length/10, startUp)
 	return out
 }

@@ -13,23 +13,23 @@ func TestNoTrialBeginsThatCannotEnd(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	in := now.Add
 	var l trialDurations
-	if why := l.tooLate(now, in(time.Minute), 0); why != "" {
+	if why := l.tooLateReason(now, in(time.Minute), 0); why != "" {
 		t.Errorf("nothing is known of trials, and %s", why)
 	}
 	l.record("a", 40*time.Minute)
 	l.record("a", 20*time.Minute)
 	const want = "its allocation ends at 12:30 UTC, too soon for another trial (trials take up to 40m0s)"
-	if why := l.tooLate(now, in(30*time.Minute), 0); why != want {
+	if why := l.tooLateReason(now, in(30*time.Minute), 0); why != want {
 		t.Errorf("half an hour is left, and %q, want %q", why, want)
 	}
-	if why := l.tooLate(now, in(time.Hour), 0) + l.tooLate(now, time.Time{}, 0); why != "" {
+	if why := l.tooLateReason(now, in(time.Hour), 0) + l.tooLateReason(now, time.Time{}, 0); why != "" {
 		t.Errorf("there is time, and %s", why)
 	}
-	if why := l.tooLate(now, in(30*time.Minute), 42*time.Minute); why != "" {
+	if why := l.tooLateReason(now, in(30*time.Minute), 42*time.Minute); why != "" {
 		t.Errorf("no machine would be there for longer, and %s", why)
 	}
 	l.record("b", time.Minute)
-	if why := l.tooLate(now, in(30*time.Minute), 0); why != "" {
+	if why := l.tooLateReason(now, in(30*time.Minute), 0); why != "" {
 		t.Errorf("the trials of another sweep are short, and %s", why)
 	}
 }
@@ -46,8 +46,8 @@ func TestTheTimeLimitIsBlamedOnlyAtTheEndOfAJob(t *testing.T) {
 		{30 * time.Minute, 58 * time.Minute, "its job reached the time limit of 1h0m0s", false},
 		{time.Minute, 40 * time.Minute, "", false},
 	} {
-		at := &attempt{agent: a, task: &sweeps.Task{}, slotted: start.Add(c.from)}
-		if out := at.blameTimeLimit(sweeps.Outcome{Class: sweeps.ClassPreempted}, start.Add(c.to)); out.Message != c.message || out.Outlasted != c.outlasted {
+		at := &attempt{agent: a, task: &sweeps.Task{}, slotSince: start.Add(c.from)}
+		if out := at.attributeToTimeLimit(sweeps.Outcome{Class: sweeps.ClassPreempted}, start.Add(c.to)); out.Message != c.message || out.Outlasted != c.outlasted {
 			t.Errorf("%+v: got %+v", c, out)
 		}
 	}

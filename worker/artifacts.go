@@ -36,26 +36,26 @@ func keepArtifacts(root, from, sweep string, ref sweeps.AttemptRef) (kept string
 		return "", err
 	}
 	defer unlock()
-	owner, ours := ownerOf(to, ref)
+	owner, ours := artifactsOwner(to, ref)
 	if ours && owner.Attempt > ref.Attempt {
-		return to, merge(to, from, false)
+		return to, mergeDirs(to, from, false)
 	}
 	if err := fileio.ReplaceJSON(filepath.Join(from, ownerFile), ref); err != nil {
 		return "", err
 	}
 	if ours {
-		return to, merge(to, from, true)
+		return to, mergeDirs(to, from, true)
 	}
-	if err := moveAside(to, owner); err != nil {
+	if err := moveArtifactsAside(to, owner); err != nil {
 		return "", err
 	}
 	return to, os.Rename(from, to)
 }
 
-// keepReplaced moves a trial's artifacts into the directory of the result that a rerun replaces, because the coordinator may lack the large
+// archiveReplacedArtifacts moves a trial's artifacts into the directory of the result that a rerun replaces, because the coordinator may lack the large
 // ones. A file that stayed would pass for one of the new result.
-func keepReplaced(root, sweep string, ref sweeps.AttemptRef, replaced int) error {
-	if replaced == 0 || keptArtifacts(root, sweep, ref) == "" {
+func archiveReplacedArtifacts(root, sweep string, ref sweeps.AttemptRef, replaced int) error {
+	if replaced == 0 || keptArtifactsDir(root, sweep, ref) == "" {
 		return nil
 	}
 	unlock, err := lockArtifacts(root)
@@ -64,7 +64,7 @@ func keepReplaced(root, sweep string, ref sweeps.AttemptRef, replaced int) error
 	}
 	defer unlock()
 	dir := artifactsDir(root, sweep, ref.Index)
-	owner, _ := ownerOf(dir, ref)
+	owner, _ := artifactsOwner(dir, ref)
 	if owner.Attempt > replaced {
 		return nil // an earlier attempt of the rerun has done it
 	}
@@ -80,19 +80,19 @@ func keepReplaced(root, sweep string, ref sweeps.AttemptRef, replaced int) error
 	})
 }
 
-// keptArtifacts returns the directory with the artifacts that earlier attempts of the trial left; empty for none.
-func keptArtifacts(root, sweep string, ref sweeps.AttemptRef) string {
+// keptArtifactsDir returns the directory with the artifacts that earlier attempts of the trial left; empty for none.
+func keptArtifactsDir(root, sweep string, ref sweeps.AttemptRef) string {
 	dir := artifactsDir(root, sweep, ref.Index)
-	if _, ours := ownerOf(dir, ref); !ours {
+	if _, ours := artifactsOwner(dir, ref); !ours {
 		return ""
 	}
 	return dir
 }
 
-// ArtifactsUpTo is like keptArtifacts, but only if the directory includes the files of this attempt.
+// ArtifactsUpTo is like keptArtifactsDir, but only if the directory includes the files of this attempt.
 func ArtifactsUpTo(root, sweep string, ref sweeps.AttemptRef) string {
 	dir := artifactsDir(root, sweep, ref.Index)
-	if owner, ours := ownerOf(dir, ref); !ours || owner.Attempt < ref.Attempt {
+	if owner, ours := artifactsOwner(dir, ref); !ours || owner.Attempt < ref.Attempt {
 		return ""
 	}
 	return dir
@@ -102,16 +102,16 @@ func artifactsDir(root, sweep string, index int64) string {
 	return filepath.Join(root, "artifacts", safeName(sweep), strconv.FormatInt(index, 10))
 }
 
-// ownerOf returns the last attempt that left its artifacts in the directory, and whether it was one of the same trial.
-func ownerOf(dir string, ref sweeps.AttemptRef) (owner sweeps.AttemptRef, ours bool) {
+// artifactsOwner returns the last attempt that left its artifacts in the directory, and whether it was one of the same trial.
+func artifactsOwner(dir string, ref sweeps.AttemptRef) (owner sweeps.AttemptRef, ours bool) {
 	err := fileio.ReadJSON(filepath.Join(dir, ownerFile), &owner)
 	return owner, err == nil && owner.TrialKey == ref.TrialKey
 }
 
-// merge moves the files of a directory into another one, with all directories below it. If both
+// mergeDirs moves the files of a directory into another one, with all directories below it. If both
 // have an entry with the same name, and not both entries are directories, replace decides: the
 // moved entry replaces the other, or stays behind.
-func merge(to, from string, replace bool) error {
+func mergeDirs(to, from string, replace bool) error {
 	files, err := os.ReadDir(from)
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func merge(to, from string, replace bool) error {
 		}
 		switch taken := err == nil; {
 		case taken && f.IsDir() && there.IsDir():
-			if err := merge(target, source, replace); err != nil {
+			if err := mergeDirs(target, source, replace); err != nil {
 				return err
 			}
 			continue
@@ -183,8 +183,8 @@ func RemoveArtifacts(root string, before map[sweeps.SweepID]time.Time) error {
 	return err
 }
 
-// moveAside frees the path of a trial's artifacts if it has those of another sweep with the same name. They may be the only copy.
-func moveAside(dir string, owner sweeps.AttemptRef) error {
+// moveArtifactsAside frees the path of a trial's artifacts if it has those of another sweep with the same name. They may be the only copy.
+func moveArtifactsAside(dir string, owner sweeps.AttemptRef) error {
 	if err := os.Remove(dir); err == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -192,7 +192,7 @@ func moveAside(dir string, owner sweeps.AttemptRef) error {
 	if err := os.MkdirAll(aside, 0o755); err != nil {
 		return err
 	}
-	if err := merge(aside, dir, true); err != nil {
+	if err := mergeDirs(aside, dir, true); err != nil {
 		return err
 	}
 	return fileio.RemoveTree(dir)

@@ -57,7 +57,7 @@ func BenchmarkTrials(b *testing.B) {
 					bc.change(cfg)
 				}
 			})
-			a.timeouts = defaultTimes
+			a.timeouts = defaultTimeouts
 			before := cpuTime(b)
 			b.ResetTimer()
 			r := run(b, a)

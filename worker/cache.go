@@ -31,31 +31,31 @@ import (
 type dirCache struct {
 	dir string
 
-	mu     sync.Mutex
-	making map[string]*making // by directory
+	mu      sync.Mutex
+	entries map[string]*cacheEntry // by directory
 
 	// variables has a setup.Result for each key of variablesKey. They may name this job, so no later agent gets them.
 	variables sync.Map
-	// announced has the names of the copies that were reported to the coordinator.
-	announced sync.Map
+	// reportedCopies has the names of the copies that were reported to the coordinator.
+	reportedCopies sync.Map
 
 	// mirrors keeps the layout of a project's snapshots the same, although it depends on the size of a directory.
 	mirrors memo.Cache[[2]string, mirror.Mirror]
-	// completed has the result of completing a snapshot, for each sweep that runs in it.
-	completed memo.Cache[runKey, func() ([]string, error)]
+	// completedSnapshots has the result of completing a snapshot, for each sweep that runs in it.
+	completedSnapshots memo.Cache[runKey, func() ([]string, error)]
 
 	stateMu      sync.Mutex // guards what follows
 	fingerprints memo.Cache[string, cachedFingerprint]
 	progress     map[string]*copyProgress
 }
 
-// making is a directory that is made ready once.
-type making struct {
-	begun atomic.Bool   // the directory was not ready, and is being made
-	done  chan struct{} // closed when err and ended are set
-	err   error
-	ended time.Time
-	used  time.Time // when its use was last noted on disk
+// cacheEntry is a directory that is made ready once.
+type cacheEntry struct {
+	inProgress atomic.Bool   // the directory was not ready, and is being made
+	done       chan struct{} // closed when err and endTime are set
+	err        error
+	endTime    time.Time
+	lastUsed   time.Time // when its use was last noted on disk
 }
 
 // retryAfter is how long a failure is returned without another try.
@@ -66,12 +66,12 @@ func (dc *dirCache) contains(dir string) bool {
 	return strings.HasPrefix(dir, dc.dir+string(os.PathSeparator))
 }
 
-// ensure makes the directory name ready, unless it is ready already. While the attempt waits, follow is called
+// ensure makes the directory name ready, unless it is ready already. While the attempt waits, onWait is called
 // regularly, and waited is set. If the attempt is stopped, it does not wait any longer, but the work continues for
 // other attempts.
-func (dc *dirCache) ensure(at *attempt, name string, ready func(dir string) bool, follow func(), do func(ctx context.Context, dir string) error) (dir string, waited bool, err error) {
+func (dc *dirCache) ensure(at *attempt, name string, ready func(dir string) bool, onWait func(), create func(ctx context.Context, dir string) error) (dir string, waited bool, err error) {
 	dir = filepath.Join(dc.dir, name)
-	m := dc.find(at.agent, dir, ready, do)
+	m := dc.entryFor(at.agent, dir, ready, create)
 	tick := time.NewTicker(at.agent.timeouts.poll)
 	defer tick.Stop()
 	for {
@@ -83,26 +83,26 @@ func (dc *dirCache) ensure(at *attempt, name string, ready func(dir string) bool
 		}
 		select {
 		case <-m.done:
-		case <-at.halted.Done():
+		case <-at.haltCtx.Done():
 			return dir, waited, errors.New("the attempt was stopped while this worker was preparing its code")
 		case <-tick.C:
 		}
-		if m.begun.Load() {
+		if m.inProgress.Load() {
 			waited = true
 			at.agent.slots.Yield(at.request)
-			follow()
+			onWait()
 		}
 	}
 }
 
-// find returns the state of a directory, and begins to make the directory ready if necessary.
-func (dc *dirCache) find(a *Agent, dir string, ready func(dir string) bool, do func(ctx context.Context, dir string) error) *making {
+// entryFor returns the state of a directory, and begins to make the directory ready if necessary.
+func (dc *dirCache) entryFor(a *Agent, dir string, ready func(dir string) bool, create func(ctx context.Context, dir string) error) *cacheEntry {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
-	if m := dc.making[dir]; m != nil {
+	if m := dc.entries[dir]; m != nil {
 		select {
 		case <-m.done:
-			failedRecently := m.err != nil && !errors.Is(m.err, errUnwanted) && time.Since(m.ended) < retryAfter
+			failedRecently := m.err != nil && !errors.Is(m.err, errUnwanted) && time.Since(m.endTime) < retryAfter
 			isReady := m.err == nil && ready(dir)
 			if isReady || failedRecently {
 				return m
@@ -111,21 +111,21 @@ func (dc *dirCache) find(a *Agent, dir string, ready func(dir string) bool, do f
 			return m
 		}
 	}
-	m := &making{done: make(chan struct{})}
-	if dc.making == nil {
-		dc.making = map[string]*making{}
+	m := &cacheEntry{done: make(chan struct{})}
+	if dc.entries == nil {
+		dc.entries = map[string]*cacheEntry{}
 	}
-	dc.making[dir] = m
+	dc.entries[dir] = m
 	a.pool.Go(func() {
-		m.err = dc.lockAndMake(a, dir, m, ready, do)
-		m.ended = time.Now()
+		m.err = dc.lockAndMake(a, dir, m, ready, create)
+		m.endTime = time.Now()
 		close(m.done)
 	})
 	return m
 }
 
 // lockAndMake makes a directory ready, unless it is ready already. A lock keeps out the other agents of the home.
-func (dc *dirCache) lockAndMake(a *Agent, dir string, m *making, ready func(string) bool, do func(context.Context, string) error) error {
+func (dc *dirCache) lockAndMake(a *Agent, dir string, m *cacheEntry, ready func(string) bool, create func(context.Context, string) error) error {
 	if err := os.MkdirAll(dc.dir, 0o755); err != nil {
 		return err
 	}
@@ -141,28 +141,28 @@ func (dc *dirCache) lockAndMake(a *Agent, dir string, m *making, ready func(stri
 		return nil
 	}
 	dc.removeUnused()
-	m.begun.Store(true)
+	m.inProgress.Store(true)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	go func() {
 		select {
-		case <-a.closing:
+		case <-a.shutdownDone:
 			cancel()
 		case <-ctx.Done():
 		}
 	}()
-	return do(ctx, dir)
+	return create(ctx, dir)
 }
 
-// renew makes an empty directory, in the place of one that an earlier attempt did not complete.
-func renew(dir string) error { return errors.Join(fileio.RemoveTree(dir), os.Mkdir(dir, 0o755)) }
+// recreateDir makes an empty directory, in the place of one that an earlier attempt did not complete.
+func recreateDir(dir string) error { return errors.Join(fileio.RemoveTree(dir), os.Mkdir(dir, 0o755)) }
 
 // markUsed notes now and then that a directory is in use.
-func (dc *dirCache) markUsed(dir string, m *making) {
+func (dc *dirCache) markUsed(dir string, m *cacheEntry) {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
-	if now := time.Now(); m.err == nil && now.Sub(m.used) > time.Minute {
-		m.used = now
+	if now := time.Now(); m.err == nil && now.Sub(m.lastUsed) > time.Minute {
+		m.lastUsed = now
 		_ = os.Chtimes(dir+".lock", now, now) // on an error the directory may be removed too early, and made again
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"swath/internal/fileio"
 )
 
-// folderExpiry is how long an unused directory stays in the cache.
-const folderExpiry = 14 * 24 * time.Hour
+// cacheExpiry is how long an unused directory stays in the cache.
+const cacheExpiry = 14 * 24 * time.Hour
 
 // removeUnused removes the expired directories that can be made again.
 func (dc *dirCache) removeUnused() {
@@ -21,11 +21,11 @@ func (dc *dirCache) removeUnused() {
 	for _, lock := range locks {
 		dir := strings.TrimSuffix(lock, ".lock")
 		st, err := os.Stat(lock)
-		if err != nil || time.Since(st.ModTime()) <= folderExpiry || dc.used()[filepath.Base(dir)] {
+		if err != nil || time.Since(st.ModTime()) <= cacheExpiry || dc.copiesInUse()[filepath.Base(dir)] {
 			continue
 		}
-		if isThinned(dir) || hasWrittenFiles(dir) {
-			thin(dir)
+		if isExpiredSnapshot(dir) || hasWrittenFiles(dir) {
+			removeUnpackedFiles(dir)
 			now := time.Now()
 			_ = os.Chtimes(lock, now, now) // on an error, the next call searches the directory again
 			continue
@@ -33,7 +33,7 @@ func (dc *dirCache) removeUnused() {
 		_ = dc.removeUnlessUsed(dir) // a later call removes what remains
 		_ = os.Remove(lock)
 	}
-	for pattern, expiry := range map[string]time.Duration{gonePrefix + "*": time.Hour, chunk.KnownFiles: folderExpiry, environPrefix + "*": folderExpiry} {
+	for pattern, expiry := range map[string]time.Duration{removingPrefix + "*": time.Hour, chunk.KnownFiles: cacheExpiry, environPrefix + "*": cacheExpiry} {
 		left, _ := filepath.Glob(filepath.Join(dc.dir, pattern)) // likewise
 		for _, path := range left {
 			if st, err := os.Stat(path); err == nil && time.Since(st.ModTime()) > expiry {
@@ -48,7 +48,7 @@ func (dc *dirCache) removeUnused() {
 func hasWrittenFiles(dir string) (found bool) {
 	made, err := os.Stat(dir)
 	tree := filepath.Join(dir, "tree")
-	if err != nil || !isDir(tree) {
+	if err != nil || !canEnterDir(tree) {
 		return false
 	}
 	err = filepath.WalkDir(tree, func(_ string, entry fs.DirEntry, err error) error {
@@ -70,17 +70,17 @@ func hasWrittenFiles(dir string) (found bool) {
 	return found || err != nil
 }
 
-// thinnedFile marks a snapshot that has only the files that trials wrote. They keep their paths until the snapshot is needed again.
-const thinnedFile = "expired"
+// expiredFile marks a snapshot that has only the files that trials wrote. They keep their paths until the snapshot is needed again.
+const expiredFile = "expired"
 
-func isThinned(dir string) bool { return fileio.IsFile(filepath.Join(dir, thinnedFile)) }
+func isExpiredSnapshot(dir string) bool { return fileio.IsFile(filepath.Join(dir, expiredFile)) }
 
-// thin removes the unpacked files from a snapshot. What remains after an error only takes space.
-func thin(dir string) {
+// removeUnpackedFiles removes the unpacked files from a snapshot. What remains after an error only takes space.
+func removeUnpackedFiles(dir string) {
 	const unpacking = time.Hour // an older file was moved or copied here with its time
 	made, err := os.Stat(dir)
 	isSnapshot := !strings.Contains(filepath.Base(dir), "-")
-	if err != nil || !isSnapshot || isThinned(dir) || os.WriteFile(filepath.Join(dir, thinnedFile), nil, 0o644) != nil {
+	if err != nil || !isSnapshot || isExpiredSnapshot(dir) || os.WriteFile(filepath.Join(dir, expiredFile), nil, 0o644) != nil {
 		return
 	}
 	var removable []string
@@ -104,9 +104,9 @@ func thin(dir string) {
 	}
 }
 
-// moveThinnedAside frees the path of a thinned snapshot.
-func moveThinnedAside(dir string) error {
-	if !isThinned(dir) {
+// moveExpiredSnapshotAside frees the path of a thinned snapshot.
+func moveExpiredSnapshotAside(dir string) error {
+	if !isExpiredSnapshot(dir) {
 		return nil
 	}
 	return os.Rename(dir, dir+".written-"+time.Now().Format("20060102-150405"))

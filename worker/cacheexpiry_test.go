@@ -11,7 +11,7 @@ import (
 )
 
 func TestExpiryKeepsWhatTrialsWrote(t *testing.T) {
-	made := time.Now().Add(-2 * folderExpiry)
+	made := time.Now().Add(-2 * cacheExpiry)
 	for _, c := range []struct {
 		name, written string
 		kept          bool
@@ -35,7 +35,7 @@ func TestExpiryKeepsWhatTrialsWrote(t *testing.T) {
 			t.Fatal(err)
 		}
 		dc.removeUnused()
-		if fileio.IsFile(filepath.Join(dir, "tree", "train.py")) != (c.written == "tree/train.py") || isThinned(dir) != c.kept {
+		if fileio.IsFile(filepath.Join(dir, "tree", "train.py")) != (c.written == "tree/train.py") || isExpiredSnapshot(dir) != c.kept {
 			t.Errorf("%s: unchanged files remain, or the rest counts as a snapshot", c.name)
 		}
 		if _, err := os.Stat(filepath.Join(dir, c.written)); (err == nil) != c.kept {

@@ -17,7 +17,7 @@ func (at *attempt) checkout(dir string) *code.Checkout {
 	if task.Sources == nil {
 		return nil
 	}
-	return a.runs.checkouts.Of(checkoutKey{task.Sources, dir}, func() *code.Checkout {
+	return a.provenances.checkouts.Of(checkoutKey{task.Sources, dir}, func() *code.Checkout {
 		isProject := task.Trainer == "" && task.SavedFunction() == "" && !a.cache.contains(dir) && (dir == task.WorkDir || hasProgram(dir, task))
 		if !isProject {
 			return code.NewCheckout(dir, task, nil)
@@ -34,8 +34,8 @@ func (at *attempt) checkout(dir string) *code.Checkout {
 	})
 }
 
-// mismatch says why a directory that is not the submitter's must not run in place of the submitted code; empty if it may.
-func (at *attempt) mismatch(dir string) string {
+// codeMismatch says why a directory that is not the submitter's must not run in place of the submitted code; empty if it may.
+func (at *attempt) codeMismatch(dir string) string {
 	if c := at.checkout(dir); c != nil && at.task.SavedFunction() == "" {
 		return c.Mismatch()
 	}
@@ -57,13 +57,13 @@ func (at *attempt) filesAtStart() (*sweeps.RunFiles, *sweeps.SourceText) {
 	return files, at.visit.Texts
 }
 
-// endVisit records the files that were written while the attempt ran.
-func (at *attempt) endVisit(out sweeps.Outcome) {
+// recordFileChanges records the files that were written while the attempt ran.
+func (at *attempt) recordFileChanges(out sweeps.Outcome) {
 	if at.visit == nil {
 		return
 	}
 	changes := at.visit.End(out.Class == sweeps.ClassOK)
 	at.mu.Lock()
 	defer at.mu.Unlock()
-	at.ran = at.ran.WithChanges(changes)
+	at.provenance = at.provenance.WithChanges(changes)
 }

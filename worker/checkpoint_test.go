@@ -182,7 +182,7 @@ func releaseWhenAnnounced(t *testing.T, attemptDir string) {
 
 // A program that knows nothing of swath resumes from what it finds in its directory. It announces nothing, and may write several files for
 // a checkpoint.
-func TestAProgramThatResumesFromItsFolder(t *testing.T) {
+func TestAProgramThatResumesFromItsDirectory(t *testing.T) {
 	t.Parallel()
 	const resumes = `dir=$SWATH_CHECKPOINT_DIR
 n=0
@@ -220,7 +220,7 @@ step() { n=$((n + 1)); echo "step=$n loss=$n"; }
 }
 
 // Names that differ in a number need not be versions of one file: the next attempt needs every fold, shard or rank.
-func TestAProgramFindsItsWholeFolder(t *testing.T) {
+func TestAProgramFindsItsWholeDirectory(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
 	c, r := d.setup(t, t.TempDir())
@@ -469,7 +469,7 @@ func TestCacheGivesWay(t *testing.T) {
 		testutil.Until(t, "a cached checkpoint", func() bool { return cached(t, a) != "" })
 		low.Store(true)
 		testutil.Until(t, "an empty cache", func() bool { return cached(t, a) == "" })
-		if why := r.refusal(); why != "" {
+		if why := r.refusalReason(); why != "" {
 			t.Errorf("no trials are taken: %s", why)
 		}
 		low.Store(false)

@@ -380,7 +380,7 @@ func newAgent(t testing.TB, c *coordinator, home string, change func(*Config)) *
 
 // shorten makes the agent's times short.
 func (a *Agent) shorten() {
-	a.timeouts.brief, a.timeouts.poll = time.Millisecond, 5*time.Millisecond
+	a.timeouts.startReportDelay, a.timeouts.poll = time.Millisecond, 5*time.Millisecond
 	a.timeouts.backoffMin, a.timeouts.backoffMax = time.Millisecond, 10*time.Millisecond
 	a.timeouts.trim = 10 * time.Millisecond
 }
@@ -432,7 +432,7 @@ func (c *coordinator) check() {
 	}
 }
 
-// sleep is the pause between two looks.
+// sleep is the pause between two polls.
 // patience is how long a test waits for what must happen, so that a broken agent fails it
 // rather than hang it.
 const patience = time.Minute
@@ -458,7 +458,7 @@ func awaitFile(t *testing.T, path string) (content string) {
 }
 
 func attemptPath(a *Agent, m wire.Start) string {
-	return filepath.Join(a.home.attempts(), attemptDir(m.Ref))
+	return filepath.Join(a.home.attemptsDir(), attemptDirName(m.Ref))
 }
 
 // environment returns what a script printed with env, by name.

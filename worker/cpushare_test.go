@@ -22,7 +22,7 @@ func TestCPUShareFollowsTheSlotsOrTheGPUs(t *testing.T) {
 		{"an explicit request", 3, []sweeps.GPUShare{whole, whole}, 3},
 		{"at least one core", 0.5, nil, 1},
 	} {
-		if got := cpus(sweeps.Resources{CPUs: c.need}, c.gpus, cfg); got != c.want {
+		if got := allowedCPUs(sweeps.Resources{CPUs: c.need}, c.gpus, cfg); got != c.want {
 			t.Errorf("%s: %d cores, want %d", c.name, got, c.want)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 // clonePrefix returns how the names of a copy's clones begin.
 func clonePrefix(copyDir string) string { return "clone-" + filepath.Base(copyDir) + "-" }
 
-// cloneData returns the attempt's clone of the data that bringData returned.
+// cloneData returns the attempt's clone of the data that ensureDataCopy returned.
 func (dc *dirCache) cloneData(at *attempt, tree string) (string, error) {
 	info, err := os.Lstat(tree)
 	if err != nil {
@@ -28,14 +28,14 @@ func (dc *dirCache) cloneData(at *attempt, tree string) (string, error) {
 	copyDir := filepath.Dir(tree)
 	manifest := filepath.Join(copyDir, "manifest")
 	name := clonePrefix(copyDir) + chunk.Digest(fmt.Appendf(nil, "%s %s", at.start.Ref.Sweep, at.task.Code.Digest))[:16]
-	if err := at.uses(name); err != nil {
+	if err := at.recordDataUse(name); err != nil {
 		return "", err
 	}
 	complete := func(dir string) bool {
 		found := dc.fingerprintOfTree(dir, manifest)
 		return found != "" && found == dc.fingerprintOfCopy(copyDir)
 	}
-	waiting := func() { at.prepares("worker " + at.agent.cfg.Name + " is linking the data") }
+	waiting := func() { at.setWaitReason("worker " + at.agent.cfg.Name + " is linking the data") }
 	dir, _, err := dc.ensure(at, name, complete, waiting, func(ctx context.Context, dir string) error {
 		defer dc.forgetFingerprint(dir)
 		m, err := readManifest(manifest)

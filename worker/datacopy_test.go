@@ -74,7 +74,7 @@ func dataAgent(t *testing.T) *Agent {
 
 func awaitedCopy() *copyProgress {
 	p := &copyProgress{}
-	p.waiting.Add(1)
+	p.waiters.Add(1)
 	p.begin("host", "is copying", 0)
 	return p
 }
@@ -170,12 +170,12 @@ func TestDataQuotaEvictsTheLeastRecentlyUsedCopyThatNoTrialNeeds(t *testing.T) {
 			dir := filepath.Join(a.cache.dir, name)
 			putFile(t, dir+".lock", "")
 			err := errors.Join(os.Mkdir(dir, 0o755), os.Chtimes(dir+".lock", time.Time{}, time.Unix(1e9+int64(i), 0)))
-			if err := errors.Join(err, fileio.ReplaceJSON(filepath.Join(dir, "copy.json"), copied{Size: 100})); err != nil {
+			if err := errors.Join(err, fileio.ReplaceJSON(filepath.Join(dir, "copy.json"), copyRecord{Size: 100})); err != nil {
 				t.Fatal(err)
 			}
 		}
 		at := &attempt{dir: filepath.Join(filepath.Dir(a.cache.dir), "worker", "other", "attempts", "s-0-1")}
-		err := errors.Join(at.uses("used"), a.cache.makeRoom(t.Context(), a, "next", 100, false, awaitedCopy()))
+		err := errors.Join(at.recordDataUse("used"), a.cache.makeRoom(t.Context(), a, "next", 100, false, awaitedCopy()))
 		// An attempt may begin to use a copy after it was chosen for eviction.
 		err = errors.Join(err, a.cache.removeUnlessUsed(filepath.Join(a.cache.dir, "used")))
 		var left []string
@@ -199,7 +199,7 @@ func TestCopyWaitsForDiskSpaceWhileATrialNeedsIt(t *testing.T) {
 		if !strings.Contains(progress.text(), "waiting, because the disk is full") {
 			t.Errorf("the progress is %q", progress.text())
 		}
-		progress.waiting.Add(-1)
+		progress.waiters.Add(-1)
 		if err := <-done; !errors.Is(err, errUnwanted) {
 			t.Errorf("got %v, want the copy to stop", err)
 		}
@@ -219,7 +219,7 @@ func TestChunkComesFromTheCoordinatorIfAPeerFails(t *testing.T) {
 			d, peer, p := newDataset(t, "a.png", "pixels"), dataAgent(t).peers, dataAgent(t).peers
 			piece := d.manifest.Pieces[0]
 			if state == "has it" {
-				peer.mine[piece.Digest] = neighbour{manifest: d.manifest, tree: d.root}
+				peer.ownChunks[piece.Digest] = localChunk{manifest: d.manifest, tree: d.root}
 			}
 			var requests atomic.Int64
 			server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -227,13 +227,13 @@ func TestChunkComesFromTheCoordinatorIfAPeerFails(t *testing.T) {
 					_, _ = io.WriteString(w, "PIXELS")
 					return
 				}
-				peer.give(w, r)
+				peer.serveChunk(w, r)
 			}))
 			defer server.Close()
 			p.client.Transport, p.tls, p.host = server.Client().Transport, server.TLS, "127.0.0.1"
 			p.transfer, p.locator = d, fixedLocator(server.Listener.Addr().String())
 			for range 3 {
-				if got, byPeer, err := p.get(t.Context(), piece); err != nil || string(got) != "pixels" || byPeer != (state == "has it") {
+				if got, byPeer, err := p.getChunk(t.Context(), piece); err != nil || string(got) != "pixels" || byPeer != (state == "has it") {
 					t.Errorf("got %q, from the peer: %v, %v", got, byPeer, err)
 				}
 			}

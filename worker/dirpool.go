@@ -24,23 +24,23 @@ import (
 // The end of the attempt's process group does not prove that, because processes can leave their group, so the worker asks the
 // operating system whether the files are open. If the system cannot tell, the files are created again.
 type dirPool struct {
-	mu    sync.Mutex
-	free  []*pooledDir
-	made  int         // the number of directories ever added
-	named int         // the number of directories renamed by park
-	mode  os.FileMode // of directories as they are made here
-	due   *time.Timer // calls park; nil if all have names of their own
+	mu           sync.Mutex
+	free         []*pooledDir
+	addedCount   int         // the number of directories ever added
+	renamedCount int         // the number of directories renamed by renameIdleDirs
+	mode         os.FileMode // of directories as they are made here
+	renameTimer  *time.Timer // calls renameIdleDirs; nil if all have names of their own
 }
 
 // pooledDir is an attempt's directory that can be reused.
 type pooledDir struct {
-	dir   string
-	freed time.Time // when it became free; zero once it has a name of its own
-	// was has the directory and its artifact directory as inspect found them. sure is false if
+	dir     string
+	freedAt time.Time // when it became free; zero once it has a name of its own
+	// stats has the directory and its artifact directory as prepareForReuse found them. hasReliableTimes is false if
 	// one of them had changed just before, because then its time may not show a later
 	// change.
-	was  [2]fs.FileInfo
-	sure bool
+	stats            [2]fs.FileInfo
+	hasReliableTimes bool
 }
 
 const (
@@ -78,11 +78,11 @@ func (p *dirPool) take(dir string) *pooledDir {
 	return pooled
 }
 
-// give adds the directory of an ended attempt to the pool, and reports whether it could.
-func (p *dirPool) give(at *attempt) bool {
-	pooled := at.pooled
-	if pooled == nil || !at.silent() {
-		pooled = p.inspect(at.dir)
+// put adds the directory of an ended attempt to the pool, and reports whether it could.
+func (p *dirPool) put(at *attempt) bool {
+	pooled := at.pooledDir
+	if pooled == nil || !at.wasSilent() {
+		pooled = p.prepareForReuse(at.dir)
 		if pooled == nil {
 			return false
 		}
@@ -92,46 +92,46 @@ func (p *dirPool) give(at *attempt) bool {
 	if len(p.free) >= maxPooledDirs {
 		return false
 	}
-	p.made++
-	pooled.freed = time.Now()
+	p.addedCount++
+	pooled.freedAt = time.Now()
 	p.free = append(p.free, pooled)
-	if p.due == nil {
-		p.due = time.AfterFunc(parkAfter, p.park)
+	if p.renameTimer == nil {
+		p.renameTimer = time.AfterFunc(parkAfter, p.renameIdleDirs)
 	}
 	return true
 }
 
-// park renames the directories that were not reused immediately, so that they no longer appear under the names of their attempts.
-func (p *dirPool) park() {
+// renameIdleDirs renames the directories that were not reused immediately, so that they no longer appear under the names of their attempts.
+func (p *dirPool) renameIdleDirs() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.due = nil
+	p.renameTimer = nil
 	p.free = slices.DeleteFunc(p.free, func(d *pooledDir) bool {
-		if d.freed.IsZero() || time.Since(d.freed) < parkAfter {
+		if d.freedAt.IsZero() || time.Since(d.freedAt) < parkAfter {
 			return false
 		}
-		p.named++
-		dir := filepath.Join(filepath.Dir(d.dir), pooledPrefix+strconv.Itoa(p.named))
+		p.renamedCount++
+		dir := filepath.Join(filepath.Dir(d.dir), pooledPrefix+strconv.Itoa(p.renamedCount))
 		if syscall.Rename(d.dir, dir) != nil { // os.Rename would first check whether dir exists
 			_ = fileio.RemoveTree(d.dir) // the next agent removes what is left
 			return true
 		}
-		d.dir, d.freed = dir, time.Time{}
+		d.dir, d.freedAt = dir, time.Time{}
 		return false
 	})
-	if n := len(p.free); n > 0 && !p.free[n-1].freed.IsZero() {
-		p.due = time.AfterFunc(parkAfter, p.park)
+	if n := len(p.free); n > 0 && !p.free[n-1].freedAt.IsZero() {
+		p.renameTimer = time.AfterFunc(parkAfter, p.renameIdleDirs)
 	}
 }
 
-// unchanged reports whether the directory has the same entries and permissions as when inspect saw it.
-func (d *pooledDir) unchanged() bool {
-	if !d.sure {
+// isUnchanged reports whether the directory has the same entries and permissions as when prepareForReuse saw it.
+func (d *pooledDir) isUnchanged() bool {
+	if !d.hasReliableTimes {
 		return false
 	}
 	for i, dir := range d.dirs() {
 		st, err := os.Lstat(dir)
-		if err != nil || st.Mode() != d.was[i].Mode() || !st.ModTime().Equal(d.was[i].ModTime()) {
+		if err != nil || st.Mode() != d.stats[i].Mode() || !st.ModTime().Equal(d.stats[i].ModTime()) {
 			return false
 		}
 	}
@@ -143,8 +143,8 @@ func (d *pooledDir) dirs() [2]string {
 	return [2]string{d.dir, d.dir + sep + "artifacts"}
 }
 
-// inspect prepares a directory for reuse. It returns nil if the directory cannot be reused.
-func (p *dirPool) inspect(dir string) *pooledDir {
+// prepareForReuse prepares a directory for reuse. It returns nil if the directory cannot be reused.
+func (p *dirPool) prepareForReuse(dir string) *pooledDir {
 	d := &pooledDir{dir: dir}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -157,18 +157,18 @@ func (p *dirPool) inspect(dir string) *pooledDir {
 			if !exec.Reusable(dir, name) && os.Remove(path) != nil {
 				return nil
 			}
-		case name != "artifacts", !empty(path):
+		case name != "artifacts", !hasNoEntries(path):
 			return nil
 		}
 	}
-	d.sure = true
+	d.hasReliableTimes = true
 	for i, path := range d.dirs() {
 		st, err := os.Lstat(path)
 		if err != nil || st.Mode() != p.mode {
 			return nil
 		}
-		d.was[i] = st
-		d.sure = d.sure && time.Since(st.ModTime()) > clockTick
+		d.stats[i] = st
+		d.hasReliableTimes = d.hasReliableTimes && time.Since(st.ModTime()) > clockTick
 	}
 	return d
 }
@@ -183,7 +183,7 @@ func (p *dirPool) close() {
 	p.free = nil
 }
 
-func empty(dir string) bool {
+func hasNoEntries(dir string) bool {
 	f, err := os.Open(dir)
 	if err != nil {
 		return false

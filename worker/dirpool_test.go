@@ -47,7 +47,7 @@ func TestEveryAttemptFindsAnUntouchedDirectory(t *testing.T) {
 			t.Errorf("after %q it found %q, not %q", before, got, want)
 		}
 		r.stop()
-		if left, err := filepath.Glob(filepath.Join(r.home.attempts(), "*")); err != nil || len(left) > 0 {
+		if left, err := filepath.Glob(filepath.Join(r.home.attemptsDir(), "*")); err != nil || len(left) > 0 {
 			t.Errorf("after %q there are left %v, %v", before, left, err)
 		}
 		c.check()
@@ -66,7 +66,7 @@ func TestSparesAreUsed(t *testing.T) {
 		gone(t, attemptPath(r.Agent, m))
 	}
 	r.dirPool.mu.Lock()
-	made, free := r.dirPool.made, len(r.dirPool.free)
+	made, free := r.dirPool.addedCount, len(r.dirPool.free)
 	r.dirPool.mu.Unlock()
 	if made != 5 || free != 1 {
 		t.Errorf("after 5 attempts there were %d spares, and are %d", made, free)

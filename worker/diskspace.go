@@ -19,7 +19,7 @@ func (a *Agent) watchDiskSpace() {
 	for {
 		a.checkDiskSpace()
 		select {
-		case <-a.leaving:
+		case <-a.shutdownBegun:
 			return
 		case <-tick.C:
 		}
@@ -32,49 +32,49 @@ func (a *Agent) checkDiskSpace() (lastFull time.Time) {
 	if isFull {
 		a.uploads.EmptyCache()
 	}
-	var full string
+	var reason string
 	if a.cfg.LowDisk != nil {
 		// The cache gives way to trials.
-		full = a.cfg.LowDisk()
-		if full != "" && a.uploads.EmptyCache() {
-			full = a.cfg.LowDisk()
+		reason = a.cfg.LowDisk()
+		if reason != "" && a.uploads.EmptyCache() {
+			reason = a.cfg.LowDisk()
 		}
 	}
 	a.mu.Lock()
-	was := a.full
-	a.full = full
+	previous := a.lowDiskReason
+	a.lowDiskReason = reason
 	if isFull {
 		a.lastFull = time.Now()
 	}
 	lastFull = a.lastFull
 	a.mu.Unlock()
-	a.slots.Pause(full != "")
+	a.slots.Pause(reason != "")
 	switch {
-	case was == "" && full != "":
-		a.log.Warn("the disk is almost full; running trials continue, but no new trials start until space is freed", "why", full)
-	case was != "" && full == "":
+	case previous == "" && reason != "":
+		a.log.Warn("the disk is almost full; running trials continue, but no new trials start until space is freed", "why", reason)
+	case previous != "" && reason == "":
 		a.log.Warn("the disk has free space again; starting new trials")
 	}
 	return lastFull
 }
 
-// refusal says why the agent accepts no trials; empty if it does.
-func (a *Agent) refusal() string {
-	if a.collects() {
+// refusalReason says why the agent accepts no trials; empty if it does.
+func (a *Agent) refusalReason() string {
+	if a.isCollectingHandover() {
 		return "its job has ended, and its results are being collected"
 	}
 	a.mu.Lock()
-	full := a.full
+	full := a.lowDiskReason
 	a.mu.Unlock()
-	return cmp.Or(full, a.tooLate())
+	return cmp.Or(full, a.tooLateReason())
 }
 
-// blameDisk corrects the outcome of a failed process if the disk was full while it ran. The
+// attributeToFullDisk corrects the outcome of a failed process if the disk was full while it ran. The
 // trainer could not write its report then, and no trainer can do anything about that. There
 // may be room again by the time that it ends. Such an attempt counts as lost, which is not
 // charged to the trial. It can happen five times in a row at most, as the trial itself may
 // fill the disk.
-func (a *Agent) blameDisk(started time.Time, out sweeps.Outcome) sweeps.Outcome {
+func (a *Agent) attributeToFullDisk(started time.Time, out sweeps.Outcome) sweeps.Outcome {
 	switch out.Class {
 	case sweeps.ClassExit, sweeps.ClassSignal, sweeps.ClassSpec:
 	case sweeps.ClassLost: // it could not start, as its files could not be written

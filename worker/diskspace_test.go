@@ -25,7 +25,7 @@ func TestFailureWhileTheDiskWasFull(t *testing.T) {
 		cfg.DiskFull = func() bool {
 			is := full.Load()
 			if is {
-				nudge(seen)
+				wake(seen)
 			}
 			return is
 		}
@@ -97,7 +97,7 @@ func TestNothingBeginsOnAFullDisk(t *testing.T) {
 		if out := c.ended(m.Ref); out.Class != sweeps.ClassLost {
 			t.Errorf("the outcome is %+v", out)
 		}
-		if why := r.refusal(); why != "no room" {
+		if why := r.refusalReason(); why != "no room" {
 			t.Errorf("after that trials are refused for %q", why)
 		}
 	}

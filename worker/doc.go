@@ -41,7 +41,7 @@
 //	                  unsent/<sweep>-<index>-<attempt>/    checkpoints that the coordinator does not have; see package upload
 //	                  cached/<sweep>-<index>-<attempt>/    checkpoints that were uploaded lately
 //	<home>/worker/trials/<sweep>-<index>/      the checkpoint directory of the trial's current attempt; see trialdir.go
-//	<home>/worker/views/<sweep>-<index>/       its view of the project, if the sweep has outputs; see outputs.go
+//	<home>/worker/views/<sweep>-<index>/       its view of the project, if the sweep has outputs; see view.go
 //	<home>/code/                               copies of programs' directories and of data; see cache.go and data.go
 //	<home>/artifacts/<sweep name>/<index>/     what trials left in their artifact directory
 //
@@ -91,7 +91,7 @@
 //   - An agent that was killed left its trainers with the keeper. The next agent adopts them, or
 //     learns how they ended. Where there is no keeper, or it was killed too, the next agent ends
 //     the trainers, and reports their attempts as lost, with all that they measured. It ends only
-//     processes that /proc proves to be the recorded ones; see recover.go. The trainers of a scheduler's job end with their agent; see job.go.
+//     processes that /proc proves to be the recorded ones; see recovery.go. The trainers of a scheduler's job end with their agent; see job.go.
 //   - The checkpoint that a trainer announced last is uploaded to the coordinator now and then,
 //     and before an end is reported that another attempt may resume from; see package upload.
 //   - What a trainer prints is bounded, on disk and at the coordinator; see logs.go.

@@ -24,12 +24,12 @@ import (
 // docs/guides/environments.md. What depends on the slot follows when the process starts: its GPUs and its temporary directory.
 func (at *attempt) environment(task *sweeps.Task, fromParams []string) []string {
 	env := slices.Concat(
-		at.submitted(),
+		at.submitterEnv(),
 		at.program.env,
-		at.withoutSlurmTasks(task),
-		groupEnv(at.start.Group, len(at.start.GPUs), at.agent.cfg.Address),
+		at.slurmVariablesToUnset(task),
+		rendezvousEnv(at.start.Group, len(at.start.GPUs), at.agent.cfg.Address),
 		fromParams,
-		command.Environ(task, at.names(), at.lookupEnv),
+		command.Environ(task, at.macroValues(), at.lookupEnv),
 	)
 	if roots := at.program.imports; len(roots) > 0 {
 		env = append(env, environ.Prepend(append(os.Environ(), env...), "PYTHONPATH", roots...))
@@ -43,10 +43,10 @@ func (at *attempt) environment(task *sweeps.Task, fromParams []string) []string 
 	return env
 }
 
-// withoutSlurmTasks returns the entries that unset Slurm's count and ranks of tasks, if the trial has several GPUs or machines. These
+// slurmVariablesToUnset returns the entries that unset Slurm's count and ranks of tasks, if the trial has several GPUs or machines. These
 // variables describe workers. Lightning would conclude that srun has started the trial's processes, and train on a fraction of the data.
 // Other trials keep them, because some scripts require them.
-func (at *attempt) withoutSlurmTasks(task *sweeps.Task) []string {
+func (at *attempt) slurmVariablesToUnset(task *sweeps.Task) []string {
 	isDistributed := at.start.Group != nil || len(at.start.GPUs) > 1
 	// srun reads the count, and sets all variables correctly for its own tasks.
 	usesSrun := slices.ContainsFunc(strings.Fields(strings.Join(task.Command, " ")), func(word string) bool { return filepath.Base(word) == "srun" })
@@ -59,9 +59,9 @@ func (at *attempt) withoutSlurmTasks(task *sweeps.Task) []string {
 	})
 }
 
-// inherited returns all variables that the trial has before those of its sweep file, as far as they are known yet.
-func (at *attempt) inherited() []string {
-	return slices.Concat(os.Environ(), at.submitted(), at.program.env)
+// inheritedEnv returns all variables that the trial has before those of its sweep file, as far as they are known yet.
+func (at *attempt) inheritedEnv() []string {
+	return slices.Concat(os.Environ(), at.submitterEnv(), at.program.env)
 }
 
 // lookupEnv looks up an inherited variable.
@@ -70,56 +70,56 @@ func (at *attempt) lookupEnv(name string) (string, bool) {
 	if value, set := os.LookupEnv(name); set { // Windows ignores the case
 		own = []string{name + "=" + value}
 	}
-	return environ.Lookup(slices.Concat(own, at.submitted(), at.program.env), name)
+	return environ.Lookup(slices.Concat(own, at.submitterEnv(), at.program.env), name)
 }
 
 // commonEnv returns the added variables of the processes that prepare the trials of a sweep.
 func (at *attempt) commonEnv() []string {
-	return slices.Concat(at.submitted(), at.program.env, at.agent.gpus.set.OfferedEnv(), command.Environ(at.task, at.names(), at.lookupEnv))
+	return slices.Concat(at.submitterEnv(), at.program.env, at.agent.gpus.set.OfferedEnv(), command.Environ(at.task, at.macroValues(), at.lookupEnv))
 }
 
-// activate chooses the Python environment of the attempt's program, and applies the sweep's setup.
-func (at *attempt) activate() error {
+// activateEnvironment chooses the Python environment of the attempt's program, and applies the sweep's setup.
+func (at *attempt) activateEnvironment() error {
 	c, p := at.task.Code, &at.program
 	plan := setup.Read(p.dir, at.task.Setup)
 	// Another machine may have a different environment at the same path.
-	isOriginal := code.HasPython(c.Env) && (c.Host == hostname(0) || code.EnvironTime(c.Env).Equal(c.EnvTime))
+	isOriginal := code.HasPython(c.Env) && (c.Host == numberedHostname(0) || code.EnvironTime(c.Env).Equal(c.EnvTime))
 	if plan.Installs() && !isOriginal {
-		return at.install(plan)
+		return at.runSetup(plan)
 	}
-	problem, err := at.useSubmitted()
+	problem, err := at.activateSubmittedEnv()
 	if err != nil {
 		return err
 	}
 	if plan.SetsVariables() {
-		before := code.Python(at.inherited())
+		before := code.Python(at.inheritedEnv())
 		if isOriginal && strings.Contains(plan.Text(), "VIRTUAL_ENV") { // the commands may activate what they would have created
-			p.env = append(p.env, "VIRTUAL_ENV="+code.ActiveEnviron(at.inherited()))
+			p.env = append(p.env, "VIRTUAL_ENV="+code.ActiveEnviron(at.inheritedEnv()))
 		}
 		if !isOriginal {
-			err = at.addVariables(plan, plan.Everything(), "")
-		} else if err := at.addVariables(plan, plan.Replay(), ""); err != nil { // a laptop needs none of a cluster's modules
+			err = at.addSetupVariables(plan, plan.Everything(), "")
+		} else if err := at.addSetupVariables(plan, plan.Replay(), ""); err != nil { // a laptop needs none of a cluster's modules
 			p.warn(sweeps.WarnEnvironment, "%s, so trials may lack its variables; hint: correct the command, or append \"|| true\" if only some machines need it", err)
 		}
-		if activates := strings.Contains(strings.Join(at.task.Setup, " "), "activate"); activates || code.Python(at.inherited()) != before {
+		if activates := strings.Contains(strings.Join(at.task.Setup, " "), "activate"); activates || code.Python(at.inheritedEnv()) != before {
 			problem = ""
 		}
 	}
 	// A saved function compares the versions of its packages instead.
 	if problem != "" && at.task.SavedFunction() == "" && !isCopiedFunction(at.task) && at.usesActivePython() {
 		p.warn(sweeps.WarnEnvironment, "worker %s used %s instead of the submitted environment %s, %s",
-			at.agent.cfg.Name, cmp.Or(code.Python(at.inherited()), "no Python"), c.Env, problem)
+			at.agent.cfg.Name, cmp.Or(code.Python(at.inheritedEnv()), "no Python"), c.Env, problem)
 	}
 	return err
 }
 
-// useSubmitted activates the submitted environment. If it does not, it returns the reason and a hint.
-func (at *attempt) useSubmitted() (problem string, err error) {
+// activateSubmittedEnv activates the submitted environment. If it does not, it returns the reason and a hint.
+func (at *attempt) activateSubmittedEnv() (problem string, err error) {
 	c := at.task.Code
 	if c.Env == "" {
 		return "", nil
 	}
-	env, dir := at.inherited(), code.FindEnviron(c.Env, c.EnvInHome)
+	env, dir := at.inheritedEnv(), code.FindEnviron(c.Env, c.EnvInHome)
 	active := code.ActiveEnviron(env)
 	isChosen := active != "" && !code.IsCondaBase(env, active)
 	switch {
@@ -127,15 +127,15 @@ func (at *attempt) useSubmitted() (problem string, err error) {
 		return "", nil
 	case dir == "":
 		return "which it does not have; hint: create the environment there, or install or activate one with setup in the sweep file", nil
-	case isChosen && c.Host != hostname(0) && code.IsCondaBase(nil, dir):
+	case isChosen && c.Host != numberedHostname(0) && code.IsCondaBase(nil, dir):
 		return "which is only Conda's base; hint: submit the sweep in the project's environment, or activate one with setup in the sweep file", nil
 	case isChosen && os.Getenv(environ.FromLogin) == "" && !sameFile(active, loginEnviron()):
 		return "because it was started in another one; hint: deactivate that environment before you start swath there", nil
 	}
 	at.program.env = code.Activate(env, dir)
-	if hooks := filepath.Join(dir, "etc", "conda", "activate.d"); isDir(hooks) && runtime.GOOS != "windows" { // packages such as CUDA set their variables there
+	if hooks := filepath.Join(dir, "etc", "conda", "activate.d"); canEnterDir(hooks) && runtime.GOOS != "windows" { // packages such as CUDA set their variables there
 		plan := setup.Read(dir, []string{"for hook in " + command.Quoted(hooks) + `/*.sh; do . "$hook" || true; done`})
-		err = at.addVariables(plan, plan.Everything(), "")
+		err = at.addSetupVariables(plan, plan.Everything(), "")
 	}
 	return "", err
 }
@@ -179,8 +179,8 @@ func scriptText(files []command.Source) string {
 	return text.String()
 }
 
-// python returns the interpreter of a trial that starts a program with added variables; "" if it has none, or selects one itself.
-func (at *attempt) python(program string, added []string) string {
+// pythonInterpreter returns the interpreter of a trial that starts a program with added variables; "" if it has none, or selects one itself.
+func (at *attempt) pythonInterpreter(program string, added []string) string {
 	switch {
 	case isPython(program):
 		return program

@@ -23,8 +23,8 @@ type functionSummary struct {
 	ReturnedNone bool     `json:"returned_none"`
 }
 
-// function returns the summary of an attempt that has ended; nil if there is none.
-func (at *attempt) function() *functionSummary {
+// readFunctionSummary returns the summary of an attempt that has ended; nil if there is none.
+func (at *attempt) readFunctionSummary() *functionSummary {
 	var f functionSummary
 	if filepath.Base(at.task.Program) != "trial.py" || fileio.ReadJSON(filepath.Join(at.dir, "function.json"), &f) != nil {
 		return nil

@@ -13,15 +13,15 @@ import (
 // sweep's data, so the trial must stay in that directory: see python/swath/_trial.py.
 const envFunctionCopy = "SWATH_FUNCTION_COPY"
 
-// placeFunction adapts the task of a saved Python function to this machine, and returns other tasks unchanged. The sweep file names the
+// adaptFunctionTask adapts the task of a saved Python function to this machine, and returns other tasks unchanged. The sweep file names the
 // function and the interpreter by the caller's paths, because it must stay the same when a local sweep moves to other machines.
-func placeFunction(task *sweeps.Task) *sweeps.Task {
+func adaptFunctionTask(task *sweeps.Task) *sweeps.Task {
 	if task.SavedFunction() == "" || task.Code.Digest == "" {
 		return task
 	}
 	placed := *task
 	usersData := slices.DeleteFunc(slices.Clone(task.Data), func(d sweeps.Data) bool { return strings.HasPrefix(d.Path, sweeps.FunctionArrays) })
-	hasOriginal := fileio.IsFile(task.Program) && fileio.IsFile(task.Command[0]) && isDir(task.WorkDir)
+	hasOriginal := fileio.IsFile(task.Program) && fileio.IsFile(task.Command[0]) && canEnterDir(task.WorkDir)
 	if hasOriginal && len(task.Setup) == 0 { // the caller's interpreter would not find what a setup installs
 		placed.Code.Digest, placed.Data = "", usersData
 		return &placed

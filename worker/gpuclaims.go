@@ -14,7 +14,7 @@ import (
 const claimChecks = 20
 
 // usesClaims is false if the devices have no identity, or a scheduler has decided who gets them.
-func (g *gpus) usesClaims() bool { return g.set.Vendor != "" && !g.set.Assigned }
+func (g *gpuTracker) usesClaims() bool { return g.set.Vendor != "" && !g.set.Assigned }
 
 // claimGPUs claims the attempt's shares, and reports whether they fit. The claim lasts until releaseGPUs in either case.
 func (at *attempt) claimGPUs() (fits bool) {
@@ -24,48 +24,48 @@ func (at *attempt) claimGPUs() (fits bool) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	at.unclaim = g.claims.Take(shares)
+	at.releaseClaim = g.claims.Take(shares)
 	if !slices.ContainsFunc(shares, func(s sweeps.GPUShare) bool { return !g.claims.Fits(s.GPU, 0) }) {
 		return true
 	}
-	g.withdraw(shares[0].Part) // all such devices, or the trial would try each of them
+	g.withdrawWithoutRoom(shares[0].Part) // all such devices, or the trial would try each of them
 	return false
 }
 
 // releaseGPUs ends the attempt's claim, if it has one.
 func (at *attempt) releaseGPUs() {
-	if at.unclaim != nil {
+	if at.releaseClaim != nil {
 		at.agent.gpus.mu.Lock()
 		defer at.agent.gpus.mu.Unlock()
-		at.unclaim()
+		at.releaseClaim()
 	}
 }
 
-// findClaims withdraws the devices that are fully claimed.
-func (g *gpus) findClaims() {
+// withdrawClaimed withdraws the devices that are fully claimed.
+func (g *gpuTracker) withdrawClaimed() {
 	if g.usesClaims() {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		g.withdraw(1)
+		g.withdrawWithoutRoom(1)
 	}
 }
 
-// withdraw takes the devices out of the offer on which other workers leave no room for a share. The caller holds mu.
-func (g *gpus) withdraw(part int) {
+// withdrawWithoutRoom takes the devices out of the offer on which other workers leave no room for a share. The caller holds mu.
+func (g *gpuTracker) withdrawWithoutRoom(part int) {
 	for _, d := range g.set.Devices {
-		if g.wanted[d.ID] == 0 && !g.claims.Fits(d.ID, part) {
-			g.wanted[d.ID] = part
-			nudge(g.changed)
+		if g.blockedShares[d.ID] == 0 && !g.claims.Fits(d.ID, part) {
+			g.blockedShares[d.ID] = part
+			wake(g.offerChanged)
 		}
 	}
 }
 
 // recheckClaims offers the withdrawn devices again that have room by now.
-func (g *gpus) recheckClaims() {
+func (g *gpuTracker) recheckClaims() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	before := len(g.wanted)
-	if maps.DeleteFunc(g.wanted, g.claims.Fits); len(g.wanted) < before {
-		nudge(g.changed)
+	before := len(g.blockedShares)
+	if maps.DeleteFunc(g.blockedShares, g.claims.Fits); len(g.blockedShares) < before {
+		wake(g.offerChanged)
 	}
 }

@@ -12,73 +12,73 @@ import (
 	"swath/worker/gpu"
 )
 
-// gpus are the worker's devices. The coordinator decides which attempt gets which device.
+// gpuTracker are the worker's devices. The coordinator decides which attempt gets which device.
 // The worker finds out which devices others use, so that they are left alone.
-type gpus struct {
-	set     gpu.Set
-	changed chan struct{} // of capacity 1: the offer has changed since it was last sent
+type gpuTracker struct {
+	set          gpu.Set
+	offerChanged chan struct{} // of capacity 1: the offer has changed since it was last sent
 
-	mu   sync.Mutex
-	busy map[string]string // who else uses a device, by its ID
-	note string
-	last gpu.Reading // what the driver said last, without an error
-	read time.Time   // when it said that; zero if it never did
+	mu          sync.Mutex
+	busyReasons map[string]string // who else uses a device, by its ID
+	note        string
+	lastReading gpu.Reading // what the driver said last, without an error
+	readAt      time.Time   // when it said that; zero if it never did
 
-	background gpu.Background
-	claims     gpu.Claims
-	wanted     map[string]int // by the device's ID, the share for which the claims of other workers leave no room
+	background    gpu.Background
+	claims        gpu.Claims
+	blockedShares map[string]int // by the device's ID, the share for which the claims of other workers leave no room
 
-	refreshing sync.Mutex // so that no reading replaces a later one
+	refreshMu sync.Mutex // so that no reading replaces a later one
 }
 
-func newGPUs(set gpu.Set) *gpus {
-	g := &gpus{set: set, note: set.Note, changed: make(chan struct{}, 1), wanted: map[string]int{}}
+func newGPUTracker(set gpu.Set) *gpuTracker {
+	g := &gpuTracker{set: set, note: set.Note, offerChanged: make(chan struct{}, 1), blockedShares: map[string]int{}}
 	g.background.Claimed = g.claims.OfOthers
 	return g
 }
 
-// none reports whether the worker has no GPU.
-func (g *gpus) none() bool { return len(g.set.Devices) == 0 }
+// isEmpty reports whether the worker has no GPU.
+func (g *gpuTracker) isEmpty() bool { return len(g.set.Devices) == 0 }
 
 // offer returns the devices and the note that are sent to the coordinator.
-func (g *gpus) offer() (list []sweeps.GPU, note string) {
+func (g *gpuTracker) offer() (list []sweeps.GPU, note string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, d := range g.set.Devices {
-		d.Busy, d.Left = g.state(d.ID)
+		d.Busy, d.Left = g.availability(d.ID)
 		d.Memory -= g.background.Held(d.ID)
 		list = append(list, d.GPU)
 	}
 	return list, g.note
 }
 
-// state returns why a device is unavailable, if it is, and the memory that it offers nevertheless. The caller holds mu.
-func (g *gpus) state(id string) (busy string, left int64) {
-	isListed := slices.ContainsFunc(g.last.Devices, func(d gpu.Device) bool { return d.ID == id })
+// availability returns why a device is unavailable, if it is, and the memory that it offers nevertheless. The caller holds mu.
+func (g *gpuTracker) availability(id string) (busy string, left int64) {
+	isListed := slices.ContainsFunc(g.lastReading.Devices, func(d gpu.Device) bool { return d.ID == id })
 	switch driverResponds := g.note == g.set.Note; {
-	case g.wanted[id] > 0:
+	case g.blockedShares[id] > 0:
 		return "claimed by a trial of another swath worker on this machine", 0
-	case g.busy[id] != "" && isListed && driverResponds:
-		return g.busy[id], g.background.Left(id)
+	case g.busyReasons[id] != "" && isListed && driverResponds:
+		return g.busyReasons[id], g.background.Left(id)
 	}
-	return g.busy[id], 0
+	return g.busyReasons[id], 0
 }
 
-// latest returns what the driver said last, and when; a zero time if it never did.
-func (g *gpus) latest() (gpu.Reading, time.Time) {
+// latestReading returns what the driver said last, and when; a zero time if it never did.
+func (g *gpuTracker) latestReading() (gpu.Reading, time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.last, g.read
+	return g.lastReading, g.readAt
 }
 
-// unavailable reports whether an attempt was given a device that the worker does not have,
+// isAnyUnavailable reports whether an attempt was given a device that the worker does not have,
 // or that others use.
-func (g *gpus) unavailable(shares []sweeps.GPUShare) bool {
+func (g *gpuTracker) isAnyUnavailable(shares []sweeps.GPUShare) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, s := range shares {
-		mine := slices.ContainsFunc(g.set.Devices, func(d gpu.Device) bool { return d.ID == s.GPU })
-		if busy, left := g.state(s.GPU); !mine || (busy != "" && left == 0) {
+		isOwn := slices.ContainsFunc(g.set.Devices, func(d gpu.Device) bool { return d.ID == s.GPU })
+		if busy, left := g.availability(s.GPU); !isOwn || (busy != "" && left == 0) {
 			return true
 		}
 	}
@@ -87,11 +87,11 @@ func (g *gpus) unavailable(shares []sweeps.GPUShare) bool {
 
 // gpuEnv returns the variables that make the attempt see its GPUs and no others. If the attempt was
 // given none, and the sweep file itself sets which GPUs it sees, gpuEnv returns nothing.
-func (at *attempt) gpuEnv(others bool) []string {
+func (at *attempt) gpuEnv(othersUseGPUs bool) []string {
 	if at.task.ShowsGPUs && len(at.start.GPUs) == 0 {
 		return nil
 	}
-	env := at.agent.gpus.env(at.start.GPUs, others || at.task.Needs.NoGPU)
+	env := at.agent.gpus.env(at.start.GPUs, othersUseGPUs || at.task.Needs.NoGPU)
 	if len(at.start.GPUs) != 1 || at.start.GPUs[0].Part == sweeps.WholeGPU {
 		return env
 	}
@@ -114,8 +114,8 @@ func (at *attempt) gpuEnv(others bool) []string {
 // for none, and was given none ([Config].OwnGPU), sees all devices that the worker offers. So a
 // program can use a GPU if there is one, without being configured for it. But it sees none once
 // other attempts have been given a GPU, as it could disturb them.
-func (g *gpus) env(shares []sweeps.GPUShare, others bool) []string {
-	if len(shares) == 0 && !others {
+func (g *gpuTracker) env(shares []sweeps.GPUShare, othersUseGPUs bool) []string {
+	if len(shares) == 0 && !othersUseGPUs {
 		return g.set.OfferedEnv()
 	}
 	return g.set.Env(shares)
@@ -123,9 +123,9 @@ func (g *gpus) env(shares []sweeps.GPUShare, others bool) []string {
 
 // refresh asks the driver who uses the devices, and stores the answer. trials returns the
 // trials that run here.
-func (g *gpus) refresh(ctx context.Context, trials func() []gpu.Trial) (before, now map[string]string) {
-	g.refreshing.Lock()
-	defer g.refreshing.Unlock()
+func (g *gpuTracker) refresh(ctx context.Context, trials func() []gpu.Trial) (before, now map[string]string) {
+	g.refreshMu.Lock()
+	defer g.refreshMu.Unlock()
 	then := trials()
 	r, err := gpu.Read(ctx)
 	if ctx.Err() != nil {
@@ -133,7 +133,7 @@ func (g *gpus) refresh(ctx context.Context, trials func() []gpu.Trial) (before, 
 	}
 	// The driver's answer may include trials that ended or began while it was asked.
 	running := append(then, trials()...)
-	found := g.set.Strangers(g.observe(r, running), running)
+	found := g.set.Strangers(g.observeBackgroundUse(r, running), running)
 	note := g.set.Note
 	if err != nil {
 		found, note = map[string]string{}, err.Error()
@@ -144,19 +144,19 @@ func (g *gpus) refresh(ctx context.Context, trials func() []gpu.Trial) (before, 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err == nil {
-		g.last, g.read = r, time.Now()
+		g.lastReading, g.readAt = r, time.Now()
 	}
-	before = g.busy
-	g.busy = found
+	before = g.busyReasons
+	g.busyReasons = found
 	g.note = note
 	if !maps.Equal(before, found) {
-		nudge(g.changed)
+		wake(g.offerChanged)
 	}
 	return before, found
 }
 
-// observe is [gpu.Background.Observe]. It also sends the offer again if the memory that is left for trials has changed.
-func (g *gpus) observe(r gpu.Reading, trials []gpu.Trial) gpu.Reading {
+// observeBackgroundUse is [gpu.Background.Observe]. It also sends the offer again if the memory that is left for trials has changed.
+func (g *gpuTracker) observeBackgroundUse(r gpu.Reading, trials []gpu.Trial) gpu.Reading {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	held := func() (list []int64) {
@@ -168,14 +168,14 @@ func (g *gpus) observe(r gpu.Reading, trials []gpu.Trial) gpu.Reading {
 	before := held()
 	r = g.background.Observe(r, trials)
 	if !slices.Equal(before, held()) {
-		nudge(g.changed)
+		wake(g.offerChanged)
 	}
 	return r
 }
 
 // watchGPUs checks regularly who uses the devices, until the agent shuts down.
 func (a *Agent) watchGPUs(ctx context.Context) {
-	if a.gpus.none() || a.gpus.set.Vendor == "" {
+	if a.gpus.isEmpty() || a.gpus.set.Vendor == "" {
 		return
 	}
 	tick := time.NewTicker(a.timeouts.gpus)
@@ -198,16 +198,16 @@ func (a *Agent) watchGPUs(ctx context.Context) {
 
 // checkGPUs checks once who uses the devices, and logs what changed.
 func (a *Agent) checkGPUs(ctx context.Context) {
-	a.gpus.findClaims()
+	a.gpus.withdrawClaimed()
 	before, now := a.gpus.refresh(ctx, a.trialsOnGPUs)
 	offered, _ := a.gpus.offer()
 	for _, d := range offered {
-		switch was, is := before[d.ID], now[d.ID]; {
-		case is != "" && was == "" && d.Left > 0:
-			a.log.Info("a GPU has idle programs, so only trials with gpu_memory get it", "gpu", d.Index, "id", d.ID, "why", is)
-		case is != "" && was == "":
-			a.log.Warn("a GPU is temporarily unavailable for trials", "gpu", d.Index, "id", d.ID, "why", is)
-		case is == "" && was != "":
+		switch oldReason, newReason := before[d.ID], now[d.ID]; {
+		case newReason != "" && oldReason == "" && d.Left > 0:
+			a.log.Info("a GPU has idle programs, so only trials with gpu_memory get it", "gpu", d.Index, "id", d.ID, "why", newReason)
+		case newReason != "" && oldReason == "":
+			a.log.Warn("a GPU is temporarily unavailable for trials", "gpu", d.Index, "id", d.ID, "why", newReason)
+		case newReason == "" && oldReason != "":
 			a.log.Info("a GPU is available again", "gpu", d.Index, "id", d.ID)
 		}
 	}
@@ -215,7 +215,7 @@ func (a *Agent) checkGPUs(ctx context.Context) {
 
 // trialsOnGPUs are the attempts whose processes run.
 func (a *Agent) trialsOnGPUs() (list []gpu.Trial) {
-	for _, at := range a.held() {
+	for _, at := range a.heldAttempts() {
 		at.mu.Lock()
 		proc := at.proc
 		runs := at.phase == phaseRunning

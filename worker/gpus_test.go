@@ -74,7 +74,7 @@ func TestGPUsAreVacatedFirst(t *testing.T) {
 	c.start(one)
 	c.until("the first trial to run", func() bool { return c.started[one.Ref] > 0 })
 	c.start(two)
-	testutil.Until(t, "the second to arrive", func() bool { return len(r.held()) == 2 })
+	testutil.Until(t, "the second to arrive", func() bool { return len(r.heldAttempts()) == 2 })
 	if busy, waiting := r.slots.Count(); busy != 1 || waiting != 1 {
 		t.Errorf("%d run and %d wait", busy, waiting)
 	}
@@ -156,8 +156,8 @@ func TestGPUsOfStrangersAreLeftAlone(t *testing.T) {
 	c.check()
 }
 
-// TestAWorkerWithGPUsEndsByItself: it need not be told to, and stops watching its GPUs.
-func TestAWorkerWithGPUsEndsByItself(t *testing.T) {
+// TestAWorkerWithGPUsExitsWhenIdleOrRefused: it need not be told to, and stops watching its GPUs.
+func TestAWorkerWithGPUsExitsWhenIdleOrRefused(t *testing.T) {
 	newDriver(t)
 	for name, tt := range map[string]struct {
 		refuse error
@@ -187,7 +187,7 @@ func TestTheirOwnTrialsAreNoStrangers(t *testing.T) {
 	m := given(g.trial(0), sweeps.GPUShare{GPU: "GPU-a", Part: halfGPU})
 	c.start(m)
 	c.until("the trial to run", func() bool { return c.started[m.Ref] > 0 })
-	at := r.find(m.Ref)
+	at := r.findAttempt(m.Ref)
 	at.mu.Lock()
 	pid := at.proc.Pid()
 	at.mu.Unlock()

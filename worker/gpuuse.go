@@ -23,11 +23,11 @@ const mayHaveUsedGPU = -1
 
 // sampleGPUUse counts the reading that began at a time for the attempts that were running by then.
 func (a *Agent) sampleGPUUse(began time.Time) {
-	reading, read := a.gpus.latest()
+	reading, read := a.gpus.latestReading()
 	trials := a.trialsOnGPUs()
-	for _, at := range a.held() {
-		phase, _ := at.progress()
-		ran, _ := at.ages()
+	for _, at := range a.heldAttempts() {
+		phase, _ := at.phaseAndOutcome()
+		ran, _ := at.runTimeAndAge()
 		if phase != phaseRunning || ran < time.Since(began) || len(at.start.GPUs) == 0 || at.idleSamples.Load() == mayHaveUsedGPU {
 			continue
 		}
@@ -39,21 +39,21 @@ func (a *Agent) sampleGPUUse(began time.Time) {
 		} else {
 			at.idleSamples.Store(mayHaveUsedGPU)
 		}
-		nudge(at.changed)
+		wake(at.wakeReporter)
 	}
 }
 
-// unusedGPU returns the hint for a finished attempt that has never used its GPUs.
-func (at *attempt) unusedGPU() (hint sweeps.Hint) {
+// unusedGPUHint returns the hint for a finished attempt that has never used its GPUs.
+func (at *attempt) unusedGPUHint() (hint sweeps.Hint) {
 	if at.idleSamples.Load() >= unusedAtEnd {
 		hint = sweeps.UnusedGPU(at.task.Needs)
 	}
 	return hint
 }
 
-// wasCrowded reports whether the attempt ran out of GPU memory beside a large process of another program. It asks the driver again,
+// wasGPUCrowded reports whether the attempt ran out of GPU memory beside a large process of another program. It asks the driver again,
 // because that process has often just started. The retry then gets another GPU.
-func (at *attempt) wasCrowded(out sweeps.Outcome) bool {
+func (at *attempt) wasGPUCrowded(out sweeps.Outcome) bool {
 	g := at.agent.gpus
 	if out.Class != sweeps.ClassOOM || !out.Device || g.set.Vendor == "" {
 		return false

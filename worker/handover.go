@@ -18,7 +18,7 @@ import (
 
 // A scheduler's job without a coordinator must not keep its GPUs, but its own disk is erased when it ends. So it copies its identity and
 // everything unacknowledged into the coordinator's home, on the shared file system. The copy looks like the directory of an agent that was
-// shut down, and is reported like one: see collect.go. It appears with one rename, after it has been synced.
+// shut down, and is reported like one: see handovercollect.go. It appears with one rename, after it has been synced.
 
 const (
 	handoverPrefix = "job-"      // of such a directory, beside those of the home's own agents
@@ -33,8 +33,8 @@ const (
 // handover is a complete copy, whose originals may be removed.
 type handover struct{ attempts []*attempt }
 
-// offer is the part of a job's configuration that the coordinator needs in order to recognize its attempts.
-type offer struct {
+// jobOffer is the part of a job's configuration that the coordinator needs in order to recognize its attempts.
+type jobOffer struct {
 	Name      string
 	Slots     int
 	Resources sweeps.Resources
@@ -44,30 +44,30 @@ type offer struct {
 	SharedDir string
 }
 
-// watchOrphaned hands over and stops the agent when it has long had neither a coordinator nor a running trial. It returns nil if ctx is
+// handOverWhenOrphaned hands over and stops the agent when it has long had neither a coordinator nor a running trial. It returns nil if ctx is
 // done before that.
-func (a *Agent) watchOrphaned(ctx context.Context, stop func()) *handover {
+func (a *Agent) handOverWhenOrphaned(ctx context.Context, stop func()) *handover {
 	if a.cfg.SharedHome == nil {
 		return nil
 	}
-	patience := orphanTime
+	timeout := orphanTime
 	if a.cfg.IdleExit > 0 {
-		patience = min(patience, 5*a.cfg.IdleExit)
+		timeout = min(timeout, 5*a.cfg.IdleExit)
 	}
 	for active := time.Now(); ; {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(min(patience/5, time.Second)):
+		case <-time.After(min(timeout/5, time.Second)):
 		}
 		if a.offlineSince.Load() == nil || a.hasAttemptIn(phaseRunning) {
 			active = time.Now()
 		}
-		if time.Since(active) < patience || a.sharedHome() == "" {
+		if time.Since(active) < timeout || a.sharedHome() == "" {
 			continue
 		}
 		if a.hasAttemptIn(phaseWaiting) { // for data or a checkpoint that cannot come
-			for _, at := range a.held() {
+			for _, at := range a.heldAttempts() {
 				at.stop(sweeps.ClassPreempted, "its job could not reach the coordinator")
 			}
 			continue
@@ -81,9 +81,9 @@ func (a *Agent) watchOrphaned(ctx context.Context, stop func()) *handover {
 }
 
 func (a *Agent) hasAttemptIn(want phase) bool {
-	return slices.ContainsFunc(a.held(), func(at *attempt) bool {
-		is, _ := at.progress()
-		return is == want
+	return slices.ContainsFunc(a.heldAttempts(), func(at *attempt) bool {
+		current, _ := at.phaseAndOutcome()
+		return current == want
 	})
 }
 
@@ -102,15 +102,15 @@ func (a *Agent) sharedHome() string {
 // tryHandover returns nil if the agent has a coordinator, has nothing to hand over, or cannot.
 func (a *Agent) tryHandover() *handover {
 	offline, shared := a.offlineSince.Load(), a.sharedHome()
-	h := &handover{slices.DeleteFunc(a.held(), func(at *attempt) bool { return !isDir(at.dir) })}
+	h := &handover{slices.DeleteFunc(a.heldAttempts(), func(at *attempt) bool { return !canEnterDir(at.dir) })}
 	isIdle := !a.hasAttemptIn(phaseWaiting) && !a.hasAttemptIn(phaseRunning)
 	if offline == nil || shared == "" || !isIdle {
 		return nil
 	}
-	if len(a.held()) == 0 && empty(filepath.Join(a.home.dir, unsentDir)) {
+	if len(a.heldAttempts()) == 0 && hasNoEntries(filepath.Join(a.home.dir, unsentDir)) {
 		return nil
 	}
-	parent, name := filepath.Join(shared, "worker"), fmt.Sprintf("%s%s-%d", handoverPrefix, a.home.id, a.started.Unix())
+	parent, name := filepath.Join(shared, "worker"), fmt.Sprintf("%s%s-%d", handoverPrefix, a.home.id, a.startTime.Unix())
 	incomplete := filepath.Join(parent, incomingDir, name)
 	defer func() { _ = fileio.RemoveTree(incomplete) }() // it has only copies
 	err := a.copyTo(incomplete, h.attempts)
@@ -148,7 +148,7 @@ func (a *Agent) copyTo(dir string, attempts []*attempt) error {
 		}
 	}
 	cfg := a.cfg
-	text, err := json.Marshal(offer{cfg.Name, cfg.Slots, cfg.Resources, cfg.Labels, cfg.GPUs.Devices, cfg.OwnGPU, cfg.SharedDir})
+	text, err := json.Marshal(jobOffer{cfg.Name, cfg.Slots, cfg.Resources, cfg.Labels, cfg.GPUs.Devices, cfg.OwnGPU, cfg.SharedDir})
 	if err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func (a *Agent) copyTo(dir string, attempts []*attempt) error {
 
 // copyTo copies an ended attempt. Its checkpoint directory becomes part of the copy.
 func (at *attempt) copyTo(dir string) error {
-	record, err := at.conclude()
+	record, err := at.finalizeForHandover()
 	if err != nil {
 		return err
 	}
@@ -165,18 +165,18 @@ func (at *attempt) copyTo(dir string) error {
 		return err
 	}
 	private := exec.PrivateCheckpointDir(dir)
-	if saved := at.uploads.CheckpointDir; isDir(saved) && !fileio.Contains(at.dir, saved) {
+	if saved := at.uploads.CheckpointDir; canEnterDir(saved) && !fileio.Contains(at.dir, saved) {
 		err = fileio.CopyDurably(saved, private)
 	}
 	return errors.Join(err, os.MkdirAll(private, 0o755), fileio.ReplaceSecretly(filepath.Join(dir, attemptFile), record))
 }
 
-// conclude does the part of a report that needs this machine, and returns a record with its findings.
-func (at *attempt) conclude() (record []byte, err error) {
-	if !at.output.reading.TryLock() {
+// finalizeForHandover does the part of a report that needs this machine, and returns a record with its findings.
+func (at *attempt) finalizeForHandover() (record []byte, err error) {
+	if !at.output.readMu.TryLock() {
 		return nil, errors.New("an attempt is being reported")
 	}
-	defer at.output.reading.Unlock()
+	defer at.output.readMu.Unlock()
 	at.writeRecord() // now, because it reads the warnings
 	if out := at.end.Outcome; !at.concluded && out.Class.Finishes() {
 		read, err := at.output.readToEnd()
@@ -185,24 +185,24 @@ func (at *attempt) conclude() (record []byte, err error) {
 		}
 		var unclear sweeps.Hint
 		if out.OK() {
-			_, unclear = at.addWritten(read)
+			_, unclear = at.appendResultFile(read)
 		}
-		at.program.warnings = append(slices.Clip(at.program.warnings), unclear, at.sharedFiles(out, at.function()), at.unsearched(), at.unusedGPU())
+		at.program.warnings = append(slices.Clip(at.program.warnings), unclear, at.sharedFilesHint(out, at.readFunctionSummary()), at.incompleteSearchHint(), at.unusedGPUHint())
 	}
 	at.concluded = true
 	at.uploads.SaveScore()
 	if at.view != nil {
-		at.agent.removeView(at.uploads.CheckpointDir, refugeIn(at.dir))
+		at.agent.removeView(at.uploads.CheckpointDir, fallbackDirIn(at.dir))
 	}
 	if err := exec.SaveEnd(at.dir, *at.end); err != nil {
 		return nil, err
 	}
-	return at.render()
+	return at.encodeRecord()
 }
 
 // readToEnd returns the position after all points of an ended attempt.
 func (o *output) readToEnd() (exec.Position, error) {
-	r, err := o.openPoints(o.acked.points.at)
+	r, err := o.openPoints(o.acked.points.position)
 	if err != nil {
 		return exec.Position{}, err
 	}
@@ -214,14 +214,14 @@ func (o *output) readToEnd() (exec.Position, error) {
 	}
 }
 
-// removeOriginals keeps the next job on this node from reporting the same attempts, or from using the same identity.
-func (a *Agent) removeOriginals(h *handover) {
+// removeHandedOverFiles keeps the next job on this node from reporting the same attempts, or from using the same identity.
+func (a *Agent) removeHandedOverFiles(h *handover) {
 	if h == nil {
 		return
 	}
 	err := errors.Join(os.Remove(a.home.idFile()), fileio.RemoveTree(filepath.Join(a.home.dir, unsentDir)))
 	for _, at := range h.attempts {
-		if a.find(at.start.Ref) == at {
+		if a.findAttempt(at.start.Ref) == at {
 			at.uploads.Discard()
 			err = errors.Join(err, fileio.RemoveTree(at.dir))
 			a.launcher.forget(at)

@@ -29,7 +29,7 @@ func TestAJobExitsOnlyAfterItHasCopiedItsResults(t *testing.T) {
 	}
 	m := shell(0, `echo loss=2; until test -e `+gate+`; do sleep 0.02; done; echo weights >$SWATH_CHECKPOINT_DIR/model; echo loss=1`)
 	c.start(m)
-	a.lastHeld = time.Now().Add(time.Hour) // the trial arrives before the idle timeout
+	a.lastAttemptChange = time.Now().Add(time.Hour) // the trial arrives before the idle timeout
 	ended := make(chan error, 1)
 	go func() { ended <- a.Run(t.Context()) }()
 	c.until("the first value", func() bool { return len(c.points[m.Ref]) > 0 })

@@ -23,18 +23,18 @@ const maxWorkers = 1000
 
 // home is the directory that an agent owns while it runs.
 type home struct {
-	root string // shared by the agents of a machine
-	dir  string // this agent's
-	n    int
-	id   sweeps.WorkerID
-	lock *os.File
-	// place distinguishes this directory from copies of it; empty where the system cannot
+	root   string // shared by the agents of a machine
+	dir    string // this agent's
+	number int
+	id     sweeps.WorkerID
+	lock   *os.File
+	// fileIdentity distinguishes this directory from copies of it; empty where the system cannot
 	// tell.
-	place string
+	fileIdentity string
 	// coordinator is the home of the coordinator whose attempts are in here, as its Welcome
 	// names it; empty if that is not known.
 	coordinator string
-	known       sweeps.Generation // the latest of the coordinators with this home that the worker has met
+	generation  sweeps.Generation // the latest of the coordinators with this home that the worker has met
 }
 
 // Files in the directory.
@@ -43,7 +43,7 @@ const (
 	idFile          = "id"
 	machineFile     = "machine"     // the machine whose agents use the directory: see fileio.Own
 	coordinatorFile = "coordinator" // keeps home.coordinator
-	generationFile  = "reign"       // keeps home.known
+	generationFile  = "reign"       // keeps home.generation
 )
 
 // claimHome takes the first directory under root that no other agent holds, and no other machine has used. Machines may
@@ -57,8 +57,8 @@ func claimHome(root string, preferred ...int) (*home, error) {
 		if n < 0 {
 			n = preferred[i]
 		}
-		h := &home{root: root, dir: filepath.Join(root, "worker", strconv.Itoa(n)), n: n}
-		if err := os.MkdirAll(h.attempts(), 0o755); err != nil {
+		h := &home{root: root, dir: filepath.Join(root, "worker", strconv.Itoa(n)), number: n}
+		if err := os.MkdirAll(h.attemptsDir(), 0o755); err != nil {
 			return nil, homeError(root, err)
 		}
 		f, err := os.OpenFile(filepath.Join(h.dir, lockName), os.O_CREATE|os.O_RDWR, 0o644)
@@ -89,14 +89,14 @@ func claimHome(root string, preferred ...int) (*home, error) {
 
 // load reads the identity of a locked directory.
 func (h *home) load() (_ *home, err error) {
-	if h.id, err = workerID(h.idFile()); err != nil {
+	if h.id, err = loadOrCreateWorkerID(h.idFile()); err != nil {
 		h.release()
 		return nil, homeError(h.root, err)
 	}
-	h.place = exec.Place(h.lock.Name())
+	h.fileIdentity = exec.Place(h.lock.Name())
 	if b, err := os.ReadFile(filepath.Join(h.dir, coordinatorFile)); err == nil {
 		h.coordinator = string(b)
-		_ = fileio.ReadJSON(filepath.Join(h.dir, generationFile), &h.known) // most coordinators were never replaced
+		_ = fileio.ReadJSON(filepath.Join(h.dir, generationFile), &h.generation) // most coordinators were never replaced
 	}
 	return h, nil
 }
@@ -108,11 +108,11 @@ func homeError(root string, err error) error {
 
 // setCoordinator saves which coordinator the attempts in this home belong to from now on.
 func (h *home) setCoordinator(coordinator string, generation sweeps.Generation) error {
-	if coordinator != "" && generation.Term != h.known.Term {
+	if coordinator != "" && generation.Term != h.generation.Term {
 		if err := fileio.ReplaceJSON(filepath.Join(h.dir, generationFile), generation); err != nil {
 			return err
 		}
-		h.known = generation
+		h.generation = generation
 	}
 	if coordinator == "" || coordinator == h.coordinator {
 		return nil
@@ -126,11 +126,11 @@ func (h *home) setCoordinator(coordinator string, generation sweeps.Generation) 
 
 func (h *home) idFile() string { return filepath.Join(h.dir, idFile) }
 
-func (h *home) attempts() string { return filepath.Join(h.dir, "attempts") }
+func (h *home) attemptsDir() string { return filepath.Join(h.dir, "attempts") }
 
 // release frees the directory for the next agent: for one of any machine, if no attempt is left in it.
 func (h *home) release() {
-	if left, err := os.ReadDir(h.attempts()); err == nil && len(left) == 0 {
+	if left, err := os.ReadDir(h.attemptsDir()); err == nil && len(left) == 0 {
 		_ = fileio.Disown(filepath.Join(h.dir, machineFile)) // if it stays, the directory stays this machine's
 	}
 	fileio.Unlock(h.lock)
@@ -140,7 +140,7 @@ func (h *home) release() {
 // that are still running, or ends that the coordinator does not know yet. Attempts of agents that still
 // run there are counted, too.
 func LeftBehind(root string) int {
-	return len(leftIn(root, "attempts"))
+	return len(leftoverDirs(root, "attempts"))
 }
 
 // IDsOf returns the identities of the workers that use a home.
@@ -154,19 +154,19 @@ func IDsOf(root string) (ids []sweeps.WorkerID) {
 	return ids
 }
 
-// leftIn returns the entries of a subdirectory of all agents of a home, except for the empty directories of their pools.
-func leftIn(root, name string) []string {
+// leftoverDirs returns the entries of a subdirectory of all agents of a home, except for the empty directories of their pools.
+func leftoverDirs(root, name string) []string {
 	dirs, _ := filepath.Glob(filepath.Join(root, "worker", "*", name, "*")) // the only error is a malformed pattern
 	return slices.DeleteFunc(dirs, func(dir string) bool { return strings.HasPrefix(filepath.Base(dir), pooledPrefix) })
 }
 
-var goodID = regexp.MustCompile(`^[0-9a-f]{16}$`)
+var validID = regexp.MustCompile(`^[0-9a-f]{16}$`)
 
-// workerID reads the identity in the file, or draws one and writes it.
-func workerID(file string) (sweeps.WorkerID, error) {
+// loadOrCreateWorkerID reads the identity in the file, or draws one and writes it.
+func loadOrCreateWorkerID(file string) (sweeps.WorkerID, error) {
 	b, err := os.ReadFile(file)
 	switch {
-	case err == nil && goodID.Match(b):
+	case err == nil && validID.Match(b):
 		return sweeps.WorkerID(b), nil
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return "", err

@@ -42,7 +42,7 @@ func (at *attempt) findImports() (code.Imports, error) {
 	dir, task, cache := at.program.dir, at.task, at.agent.cache.dir
 	env := append(os.Environ(), at.commonEnv()...)
 	name, _, _ := strings.Cut(strings.TrimPrefix(dir, cache+string(filepath.Separator)), string(filepath.Separator))
-	s := code.Snapshot{Root: originalOf(dir, task.Code), Dir: dir, Links: filepath.Join(cache, name, "imports"), Installed: at.program.venv}
+	s := code.Snapshot{Root: snapshotRootOf(dir, task.Code), Dir: dir, Links: filepath.Join(cache, name, "imports"), Installed: at.program.venv}
 
 	python, words := code.Python(env), command.Words(command.Common(task, code.Values(dir, task)))
 	if i := slices.IndexFunc(words, isPython); i >= 0 && filepath.Base(words[i]) != words[i] {

@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// The worker of a scheduler's job ([Config].Launched) has its CPUs and GPUs only while the job lasts. So its keeper kills the trials when
+// The worker of a scheduler's job ([Config].InJob) has its CPUs and GPUs only while the job lasts. So its keeper kills the trials when
 // the agent dies, and it never adopts a running trial. What a killed job has saved stays in the home. A later job on the node reports
 // those attempts as lost, and uploads their checkpoints.
 
@@ -18,14 +18,14 @@ func (cfg Config) preferredDirs(root string) []int {
 	case cfg.Launched:
 		return dirsWithLeftovers(root)
 	case cfg.CoordinatorID != "":
-		return dirsFor(root, cfg.CoordinatorID)
+		return dirsForCoordinator(root, cfg.CoordinatorID)
 	}
 	return nil
 }
 
-// dirsFor returns the agent directories in which a coordinator's trials have left something, and then the first one without leftovers. That
+// dirsForCoordinator returns the agent directories in which a coordinator's trials have left something, and then the first one without leftovers. That
 // passes over the trials of other coordinators, which this one would refuse, and keeps them for when their own is back.
-func dirsFor(root, coordinator string) []int {
+func dirsForCoordinator(root, coordinator string) []int {
 	left, clean := dirsWithLeftovers(root), 0
 	for slices.Contains(left, clean) {
 		clean++
@@ -38,7 +38,7 @@ func dirsFor(root, coordinator string) []int {
 }
 
 func dirsWithLeftovers(root string) (numbers []int) {
-	for _, left := range slices.Concat(leftIn(root, "attempts"), leftIn(root, "unsent")) {
+	for _, left := range slices.Concat(leftoverDirs(root, "attempts"), leftoverDirs(root, "unsent")) {
 		if n, err := strconv.Atoi(filepath.Base(filepath.Dir(filepath.Dir(left)))); err == nil && !slices.Contains(numbers, n) {
 			numbers = append(numbers, n)
 		}

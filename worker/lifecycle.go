@@ -18,23 +18,23 @@ import (
 //	             ├──Recall: returned      └──────────────Forget: killed─────────────────────┤
 //	             └──Forget──────────────────────────────────────────────────────────────────┘
 type lifecycle struct {
-	halted      context.Context // done when the attempt must not begin any more: after the first stop, forget or recall
-	halt        func()          // ends halted
-	firstReport chan struct{}   // closed when there is something to report before the end: the output of a setup, or the start
-	done        chan struct{}   // closed when end is set
-	forgotten   chan struct{}   // closed by forget
-	returned    chan struct{}   // closed when the attempt was given back and its files are gone
-	changed     chan struct{}   // nudged when there may be something new to report
+	haltCtx      context.Context // done when the attempt must not begin any more: after the first stop, forget or recall
+	halt         func()          // ends haltCtx
+	firstReport  chan struct{}   // closed when there is something to report before the end: the output of a setup, or the start
+	done         chan struct{}   // closed when end is set
+	forgottenCh  chan struct{}   // closed by forget
+	returnedCh   chan struct{}   // closed when the attempt was given back and its files are gone
+	wakeReporter chan struct{}   // signaled when there may be something new to report
 
-	mu        sync.Mutex
-	phase     phase
-	proc      process            // nil before it was sent to the keeper, or started
-	onProcess []func(process)    // what to do with proc when there is one
-	stopped   *sweeps.Outcome    // what to report if it is stopped before it runs; set by the first stop
-	end       *exec.End          // how it ended; nil before, and never changed afterwards
-	ran       *sweeps.Provenance // what its process runs; nil before the start, and if it is not known
-	launchDir string             // the working directory, from the moment the process is requested
-	launchAt  time.Time          // that moment
+	mu          sync.Mutex
+	phase       phase
+	proc        process            // nil before it was sent to the keeper, or started
+	onProcess   []func(process)    // what to do with proc when there is one
+	stopOutcome *sweeps.Outcome    // what to report if it is stopped before it runs; set by the first stop
+	end         *exec.End          // how it ended; nil before, and never changed afterwards
+	provenance  *sweeps.Provenance // what its process runs; nil before the start, and if it is not known
+	launchDir   string             // the working directory, from the moment the process is requested
+	launchAt    time.Time          // that moment
 }
 
 // phase is the state of an attempt.
@@ -78,21 +78,21 @@ type process interface {
 	Silent() bool
 }
 
-func newLife() lifecycle {
+func newLifecycle() lifecycle {
 	halted, halt := context.WithCancel(context.Background())
 	return lifecycle{
-		halted: halted, halt: halt,
-		firstReport: make(chan struct{}),
-		done:        make(chan struct{}),
-		forgotten:   make(chan struct{}),
-		returned:    make(chan struct{}),
-		changed:     make(chan struct{}, 1),
+		haltCtx: halted, halt: halt,
+		firstReport:  make(chan struct{}),
+		done:         make(chan struct{}),
+		forgottenCh:  make(chan struct{}),
+		returnedCh:   make(chan struct{}),
+		wakeReporter: make(chan struct{}, 1),
 	}
 }
 
-// enter moves the attempt to another phase, and reports whether the transition is allowed.
+// enterPhase moves the attempt to another phase, and reports whether the transition is allowed.
 // The caller holds mu.
-func (l *lifecycle) enter(next phase) bool {
+func (l *lifecycle) enterPhase(next phase) bool {
 	if !slices.Contains(nextPhases[l.phase], next) {
 		return false
 	}
@@ -100,8 +100,8 @@ func (l *lifecycle) enter(next phase) bool {
 	return true
 }
 
-// progress returns the attempt's phase, and its outcome, which is nil before the end.
-func (l *lifecycle) progress() (phase, *sweeps.Outcome) {
+// phaseAndOutcome returns the attempt's phase, and its outcome, which is nil before the end.
+func (l *lifecycle) phaseAndOutcome() (phase, *sweeps.Outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.end == nil {
@@ -110,9 +110,9 @@ func (l *lifecycle) progress() (phase, *sweeps.Outcome) {
 	return l.phase, &l.end.Outcome
 }
 
-// ages returns how long the attempt has run, or ran if it has ended, and how long ago it ended.
+// runTimeAndAge returns how long the attempt has run, or ran if it has ended, and how long ago it ended.
 // A value is 0 if it is not known.
-func (l *lifecycle) ages() (ran, ago time.Duration) {
+func (l *lifecycle) runTimeAndAge() (ran, ago time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var began time.Time
@@ -130,38 +130,38 @@ func (l *lifecycle) ages() (ran, ago time.Duration) {
 	return ran, ago
 }
 
-// launching records that the attempt's process is about to start in dir.
-func (l *lifecycle) launching(dir string) {
+// recordLaunch records that the attempt's process is about to start in dir.
+func (l *lifecycle) recordLaunch(dir string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.launchDir, l.launchAt = dir, time.Now()
 }
 
-// span returns where and when the attempt's process ran; dir is empty if it has not. If it still runs, the end is now. A process may write
+// runInterval returns where and when the attempt's process ran; dir is empty if it has not. If it still runs, the end is now. A process may write
 // files before the agent learns that it has started, so until then it counts from the moment it was requested.
-func (l *lifecycle) span() (dir string, began, ended time.Time) {
+func (l *lifecycle) runInterval() (dir string, began, ended time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
-	case l.ran != nil && l.end != nil:
-		return l.ran.Dir, cmp.Or(l.end.Began, l.end.Ended), l.end.Ended
-	case l.ran != nil && l.phase == phaseRunning:
-		return l.ran.Dir, cmp.Or(l.proc.Started(), time.Now()), time.Now()
+	case l.provenance != nil && l.end != nil:
+		return l.provenance.Dir, cmp.Or(l.end.Began, l.end.Ended), l.end.Ended
+	case l.provenance != nil && l.phase == phaseRunning:
+		return l.provenance.Dir, cmp.Or(l.proc.Started(), time.Now()), time.Now()
 	case l.phase <= phaseRunning:
 		return l.launchDir, l.launchAt, time.Now()
 	}
 	return "", time.Time{}, time.Time{}
 }
 
-// runInfo returns what the attempt's process runs, or ran; nil if it is not known.
-func (l *lifecycle) runInfo() *sweeps.Provenance {
+// currentProvenance returns what the attempt's process runs, or ran; nil if it is not known.
+func (l *lifecycle) currentProvenance() *sweeps.Provenance {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.ran
+	return l.provenance
 }
 
-// announce says that there is something to report. Only the attempt's own goroutine calls it.
-func (l *lifecycle) announce() {
+// signalFirstReport says that there is something to report. Only the attempt's own goroutine calls it.
+func (l *lifecycle) signalFirstReport() {
 	select {
 	case <-l.firstReport:
 	default:
@@ -177,22 +177,22 @@ func (l *lifecycle) stop(class sweeps.Class, message string) {
 	if l.end != nil {
 		return
 	}
-	if l.stopped == nil {
-		l.stopped = &sweeps.Outcome{Class: class, ExitCode: -1, Message: message}
+	if l.stopOutcome == nil {
+		l.stopOutcome = &sweeps.Outcome{Class: class, ExitCode: -1, Message: message}
 	}
 	l.halt()
 	l.withProcess(func(p process) { p.Stop(class, message) })
 }
 
-// stoppedEarly returns the outcome of an attempt that was stopped before it ran, nil if it was
+// earlyStopOutcome returns the outcome of an attempt that was stopped before it ran, nil if it was
 // not.
-func (l *lifecycle) stoppedEarly() *sweeps.Outcome {
+func (l *lifecycle) earlyStopOutcome() *sweeps.Outcome {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase > phaseEnded {
 		return &sweeps.Outcome{Class: sweeps.ClassPreempted, ExitCode: -1, Message: "forgotten before it ran"}
 	}
-	return l.stopped
+	return l.stopOutcome
 }
 
 // withProcess calls do with the attempt's process, as soon as there is one. The caller holds mu.
@@ -204,8 +204,8 @@ func (l *lifecycle) withProcess(do func(process)) {
 	do(l.proc)
 }
 
-// launched stores the attempt's process, and makes the calls that waited for it.
-func (l *lifecycle) launched(proc process) {
+// setProcess stores the attempt's process, and makes the calls that waited for it.
+func (l *lifecycle) setProcess(proc process) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.proc = proc
@@ -215,12 +215,12 @@ func (l *lifecycle) launched(proc process) {
 	l.onProcess = nil
 }
 
-// begin says that the attempt's process runs, or ran, and what.
-func (l *lifecycle) begin(ran *sweeps.Provenance) {
+// markRunning says that the attempt's process runs, or ran, and what.
+func (l *lifecycle) markRunning(ran *sweeps.Provenance) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.enter(phaseRunning) // unless it was forgotten
-	l.ran = ran
+	l.enterPhase(phaseRunning) // unless it was forgotten
+	l.provenance = ran
 }
 
 // finish publishes how the attempt ended. It returns false for an attempt that was given back.
@@ -230,10 +230,10 @@ func (l *lifecycle) finish(end exec.End) bool {
 	if l.phase == phaseReturned {
 		return false
 	}
-	l.enter(phaseEnded) // unless it was forgotten
+	l.enterPhase(phaseEnded) // unless it was forgotten
 	l.end = &end
 	close(l.done)
-	nudge(l.changed)
+	wake(l.wakeReporter)
 	return true
 }
 
@@ -242,14 +242,14 @@ func (l *lifecycle) finish(end exec.End) bool {
 func (l *lifecycle) forget() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.enter(phaseForgotten) {
+	if !l.enterPhase(phaseForgotten) {
 		return false
 	}
 	l.halt()
 	if l.end == nil {
 		l.withProcess(process.Kill)
 	}
-	close(l.forgotten)
+	close(l.forgottenCh)
 	return true
 }
 
@@ -257,16 +257,16 @@ func (l *lifecycle) forget() bool {
 func (l *lifecycle) giveBack() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.enter(phaseReturned) {
+	if !l.enterPhase(phaseReturned) {
 		return false
 	}
 	l.halt()
 	return true
 }
 
-// silent reports whether an attempt that has ended wrote nothing, and no process is left that
+// wasSilent reports whether an attempt that has ended wrote nothing, and no process is left that
 // could.
-func (l *lifecycle) silent() bool {
+func (l *lifecycle) wasSilent() bool {
 	l.mu.Lock()
 	proc := l.proc
 	l.mu.Unlock()

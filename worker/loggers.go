@@ -14,7 +14,7 @@ func (at *attempt) watchLoggers(dir string) {
 	if at.task.Trainer != "" {
 		return // it reports everything
 	}
-	if run := at.runInfo(); dir == "" && at.view != nil && run != nil {
+	if run := at.currentProvenance(); dir == "" && at.view != nil && run != nil {
 		dir = run.Dir // the process is in the view
 	}
 	t := at.loggersTrial(at.proc.Started())
@@ -47,18 +47,18 @@ func (at *attempt) endLoggers(began time.Time, untouched bool) (reported bool) {
 	if at.dir == "" || at.task.Trainer != "" {
 		return false
 	}
-	t, f := at.loggersTrial(began), at.function()
+	t, f := at.loggersTrial(began), at.readFunctionSummary()
 	t.NoEventFiles = f != nil && f.NoLoggers
-	reported, at.doubt = at.agent.loggers.End(t, untouched)
+	reported, at.loggerProblem = at.agent.loggers.End(t, untouched)
 	return reported
 }
 
-// logger returns what brought the objective's values, if the program did not print them: see [sweeps.MetricSource].
-func (at *attempt) logger(read exec.Position) string {
+// objectiveLoggerName returns what brought the objective's values, if the program did not print them: see [sweeps.MetricSource].
+func (at *attempt) objectiveLoggerName(read exec.Position) string {
 	switch name, reported := read.Unprinted(at.task.Objective); {
 	case name != "":
 		return loggers.Recorder(at.dir, name)
-	case reported && (at.byWandb.Load() || loggers.HasWandbRuns(at.dir)):
+	case reported && (at.usedWandb.Load() || loggers.HasWandbRuns(at.dir)):
 		return "W&B"
 	case reported:
 		return "the report file"

@@ -26,21 +26,21 @@ var DefaultLogLimit int64 = 64 << 20
 // logLimit says how much of a stream is kept.
 type logLimit int64
 
-func (l logLimit) none() bool { return l < 0 }
+func (l logLimit) isUnlimited() bool { return l < 0 }
 
-// head and tail are how much of the beginning and the end is kept of a longer stream.
-func (l logLimit) head() int64 { return int64(l) / 2 }
-func (l logLimit) tail() int64 { return int64(l) - l.head() }
+// headSize and tailSize are how much of the beginning and the end is kept of a longer stream.
+func (l logLimit) headSize() int64 { return int64(l) / 2 }
+func (l logLimit) tailSize() int64 { return int64(l) - l.headSize() }
 
-// note is the text that stands for the output that was left out.
-func (l logLimit) note() string {
+// omissionNote is the text that stands for the output that was left out.
+func (l logLimit) omissionNote() string {
 	// The coordinator's offsets count the note's bytes. An agent of another version may have sent the note, so its
 	// length must not change.
 	return fmt.Sprintf(sweeps.ShortenedNote+"%s. Its middle part is left out, and the last %s follow here when the trial has ended]\n",
-		bytesText(int64(l)), bytesText(l.tail()))
+		formatBytes(int64(l)), formatBytes(l.tailSize()))
 }
 
-func bytesText(n int64) string {
+func formatBytes(n int64) string {
 	if n >= 1<<20 {
 		return fmt.Sprintf("%.4g MiB", float64(n)/(1<<20))
 	}
@@ -48,24 +48,24 @@ func bytesText(n int64) string {
 }
 
 // readLog returns what to send of a stream from an offset on. The offset counts the bytes
-// that are sent, the note among them. final is the stream's length once the attempt has
+// that are sent, the note among them. finalSize is the stream's length once the attempt has
 // ended, and negative before.
-func (o *output) readLog(stream string, offset int64, most int, final int64) ([]byte, error) {
+func (o *output) readLog(stream string, offset int64, maxBytes int, finalSize int64) ([]byte, error) {
 	if o.dir == "" {
 		return nil, nil
 	}
 	limit := o.limit
-	read := func(from int64, most int64) ([]byte, error) {
-		return exec.ReadLog(o.dir, exec.Stream(stream), from, int(most))
+	read := func(from int64, maxBytes int64) ([]byte, error) {
+		return exec.ReadLog(o.dir, exec.Stream(stream), from, int(maxBytes))
 	}
-	endedWithinLimit := final >= 0 && final <= int64(limit)
-	if limit.none() || endedWithinLimit {
-		return read(offset, int64(most))
+	endedWithinLimit := finalSize >= 0 && finalSize <= int64(limit)
+	if limit.isUnlimited() || endedWithinLimit {
+		return read(offset, int64(maxBytes))
 	}
-	if offset < limit.head() {
-		return read(offset, min(int64(most), limit.head()-offset))
+	if offset < limit.headSize() {
+		return read(offset, min(int64(maxBytes), limit.headSize()-offset))
 	}
-	size := final
+	size := finalSize
 	if size < 0 {
 		var err error
 		if size, err = o.size(stream); err != nil {
@@ -75,21 +75,21 @@ func (o *output) readLog(stream string, offset int64, most int, final int64) ([]
 	if size <= int64(limit) {
 		return nil, nil // whether anything is to be left out is not known yet
 	}
-	note := limit.note()
-	offset -= limit.head()
+	note := limit.omissionNote()
+	offset -= limit.headSize()
 	if offset < int64(len(note)) {
 		return []byte(note[offset:]), nil
 	}
 	offset -= int64(len(note))
-	if final < 0 {
+	if finalSize < 0 {
 		return nil, nil
 	}
-	sample := o.finalSample(stream, size-limit.tail())
+	sample := o.finalSample(stream, size-limit.tailSize())
 	if offset < int64(len(sample)) {
-		return sample[offset:min(int(offset)+most, len(sample))], nil
+		return sample[offset:min(int(offset)+maxBytes, len(sample))], nil
 	}
 	offset -= int64(len(sample))
-	return read(size-limit.tail()+offset, min(int64(most), limit.tail()-offset))
+	return read(size-limit.tailSize()+offset, min(int64(maxBytes), limit.tailSize()-offset))
 }
 
 // size is the length of a stream.
@@ -103,19 +103,19 @@ func (o *output) size(stream string) (int64, error) {
 // trimOutputs regularly frees the disk space of output that is left out, until the agent shuts
 // down.
 func (a *Agent) trimOutputs() {
-	if a.logLimit.none() {
+	if a.logLimit.isUnlimited() {
 		return
 	}
 	tick := time.NewTicker(a.timeouts.trim)
 	defer tick.Stop()
 	for {
 		select {
-		case <-a.closing:
+		case <-a.shutdownDone:
 			return
 		case <-tick.C:
 		}
-		for _, at := range a.held() {
-			if phase, _ := at.progress(); phase != phaseRunning && phase != phaseEnded {
+		for _, at := range a.heldAttempts() {
+			if phase, _ := at.phaseAndOutcome(); phase != phaseRunning && phase != phaseEnded {
 				continue
 			}
 			if quiet, _ := at.output.follower.Quiet(time.Now()); !quiet {
@@ -126,27 +126,27 @@ func (a *Agent) trimOutputs() {
 	}
 }
 
-// freed is how far a stream's space was freed.
-type freed struct {
-	end   int64
-	never bool // the system cannot free a part of the file
+// trimState is how far a stream's space was freed.
+type trimState struct {
+	end           int64
+	isUnsupported bool // the system cannot free a part of the file
 }
 
 // trim frees the part of a stream that is left out. If the attempt's files are removed
 // meanwhile, it does nothing.
 func (o *output) trim(stream string) {
-	limit, t := o.limit, o.freed[stream]
+	limit, t := o.limit, o.trimStates[stream]
 	size, err := o.size(stream)
-	if err != nil || t.never || size <= int64(limit) {
+	if err != nil || t.isUnsupported || size <= int64(limit) {
 		return
 	}
-	from, to := max(t.end, limit.head()), size-limit.tail()
-	if to-from < limit.step() {
+	from, to := max(t.end, limit.headSize()), size-limit.tailSize()
+	if to-from < limit.minTrimSize() {
 		return
 	}
 	parsed, err := o.follower.Save(exec.Stream(stream), to)
 	if err == nil {
-		_, err = o.sampleTo(stream, to)
+		_, err = o.extendSample(stream, to)
 	}
 	if err != nil {
 		o.log.Warn("cannot save the values of the omitted output, so it still uses disk space", "err", err)
@@ -155,16 +155,16 @@ func (o *output) trim(stream string) {
 	end, err := exec.Trim(o.dir, exec.Stream(stream), from, min(to, parsed))
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
-		t.never = true
+		t.isUnsupported = true
 		o.log.Warn("the output exceeds the log limit, and the file system cannot free the omitted part", "err", err)
 	case err != nil:
-		t.never = true
+		t.isUnsupported = true
 		o.log.Warn("cannot free the disk space of the omitted output", "err", err)
 	default:
 		t.end = end
 	}
-	o.freed[stream] = t
+	o.trimStates[stream] = t
 }
 
-// step is how much is freed at a time, at least.
-func (l logLimit) step() int64 { return max(4096, l.tail()/8) }
+// minTrimSize is how much is freed at a time, at least.
+func (l logLimit) minTrimSize() int64 { return max(4096, l.tailSize()/8) }

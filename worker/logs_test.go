@@ -63,11 +63,11 @@ func checkChatty(t *testing.T, c *coordinator, m wire.Start) {
 	} {
 		text := c.log(m.Ref, stream)
 		const sampled = 2400 // of about 3,700 lines, 1,000 and then every second, third and fourth
-		head, rest, _ := strings.Cut(text, limit.note()+sweeps.SampleHeading(true))
+		head, rest, _ := strings.Cut(text, limit.omissionNote()+sweeps.SampleHeading(true))
 		if lines := strings.Count(rest[:max(len(rest)-chattyLimit/2, 0)], "\n"); len(head) != chattyLimit/2 || lines < 1000 || lines > sampled {
 			t.Errorf("%s has %d bytes before its note, and a sample of %d lines", stream, len(head), lines)
 		}
-		if !strings.HasPrefix(text, strings.Repeat("0", 199)) || !strings.HasSuffix(text, last) || !strings.Contains(text, limit.note()) {
+		if !strings.HasPrefix(text, strings.Repeat("0", 199)) || !strings.HasSuffix(text, last) || !strings.Contains(text, limit.omissionNote()) {
 			t.Errorf("%s is %.250q … %.300q", stream, text, text[max(0, len(text)-300):])
 		}
 		if strings.Contains(text, "\x00") {
@@ -136,7 +136,7 @@ func TestPointsOfFreedOutputAreNotNumberedAnew(t *testing.T) {
 // An agent of an earlier version may have sent the note of a trial that still runs.
 func TestNoteKeepsItsLength(t *testing.T) {
 	t.Parallel()
-	if note := logLimit(DefaultLogLimit).note(); len(note) != 130 {
+	if note := logLimit(DefaultLogLimit).omissionNote(); len(note) != 130 {
 		t.Errorf("the note has %d bytes, want the 130 of earlier versions: %s", len(note), note)
 	}
 }
@@ -156,7 +156,7 @@ func TestOutputAtTheLimitIsWhole(t *testing.T) {
 	m := shell(9, "printf '%01001d' 7")
 	c.start(m)
 	c.ended(m.Ref)
-	if text, want := c.log(m.Ref, wire.Stdout), strings.Repeat("0", 500)+logLimit(1000).note()+sweeps.SampleHeading(false)+strings.Repeat("0", 500)+"7"; text != want {
+	if text, want := c.log(m.Ref, wire.Stdout), strings.Repeat("0", 500)+logLimit(1000).omissionNote()+sweeps.SampleHeading(false)+strings.Repeat("0", 500)+"7"; text != want {
 		t.Errorf("of 1001 bytes: %q", text)
 	}
 	c.check()

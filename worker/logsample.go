@@ -14,14 +14,14 @@ import (
 
 func (o *output) sampleFile(stream string) string { return filepath.Join(o.dir, stream+".sample") }
 
-// sampleTo extends the sample of a stream to an offset.
-func (o *output) sampleTo(stream string, to int64) (s exec.LogSample, err error) {
-	o.sampling.Lock()
-	defer o.sampling.Unlock()
+// extendSample extends the sample of a stream to an offset.
+func (o *output) extendSample(stream string, to int64) (s exec.LogSample, err error) {
+	o.sampleMu.Lock()
+	defer o.sampleMu.Unlock()
 	path := o.sampleFile(stream)
 	s, known := o.samples[stream]
 	if !known {
-		s.End = o.limit.head()
+		s.End = o.limit.headSize()
 		if err := fileio.ReadJSON(path+".json", &s); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return s, err
 		}
@@ -48,7 +48,7 @@ func (o *output) finalSample(stream string, to int64) []byte {
 	if text, known := o.finalSamples[stream]; known {
 		return text
 	}
-	s, err := o.sampleTo(stream, to)
+	s, err := o.extendSample(stream, to)
 	var text []byte
 	if err == nil {
 		text, err = os.ReadFile(o.sampleFile(stream))

@@ -12,11 +12,11 @@ import (
 // An attempt may run on several machines at once, each with a worker. The first machine's attempt is reported like any other.
 // Of the others only the output and the end are reported: their metrics, checkpoints and artifacts stay here.
 
-// isSecondary reports whether this worker runs a multi-node attempt with a rank above 0.
-func (at *attempt) isSecondary() bool { return at.start.Group != nil && at.start.Group.Rank > 0 }
+// isSecondaryNode reports whether this worker runs a multi-node attempt with a rank above 0.
+func (at *attempt) isSecondaryNode() bool { return at.start.Group != nil && at.start.Group.Rank > 0 }
 
-// portTaken reports whether another program uses the port where the processes of an attempt are to meet on this machine.
-func portTaken(g *sweeps.Rendezvous) bool {
+// isPortTaken reports whether another program uses the port where the processes of an attempt are to meet on this machine.
+func isPortTaken(g *sweeps.Rendezvous) bool {
 	if g == nil || g.Rank > 0 {
 		return false
 	}
@@ -28,7 +28,7 @@ func portTaken(g *sweeps.Rendezvous) bool {
 	return false
 }
 
-// groupEnv returns the rendezvous variables of an attempt. address is this machine's.
+// rendezvousEnv returns the rendezvous variables of an attempt. address is this machine's.
 //
 // # Multi-node trials
 //
@@ -56,7 +56,7 @@ func portTaken(g *sweeps.Rendezvous) bool {
 //	RANK              The index of this machine.
 //	LOCAL_RANK        Always 0.
 //	LOCAL_WORLD_SIZE  Always 1.
-func groupEnv(g *sweeps.Rendezvous, gpus int, address string) []string {
+func rendezvousEnv(g *sweeps.Rendezvous, gpus int, address string) []string {
 	if g == nil {
 		if _, set := os.LookupEnv("PET_NPROC_PER_NODE"); gpus > 1 && !set { // torchrun's default of one process would leave GPUs idle
 			return []string{"PET_NPROC_PER_NODE=" + strconv.Itoa(gpus)}
@@ -78,16 +78,16 @@ func groupEnv(g *sweeps.Rendezvous, gpus int, address string) []string {
 	}
 	// Gloo listens where the host's name points to, which is often 127.0.0.1, unless it is told the network interface.
 	const gloo = "GLOO_SOCKET_IFNAME"
-	if _, said := os.LookupEnv(gloo); !said {
-		if name := interfaceOf(net.ParseIP(address)); name != "" {
+	if _, isSet := os.LookupEnv(gloo); !isSet {
+		if name := networkInterfaceOf(net.ParseIP(address)); name != "" {
 			env = append(env, gloo+"="+name)
 		}
 	}
 	return env
 }
 
-// interfaceOf names the network interface that has an address; empty if there is none.
-func interfaceOf(ip net.IP) string {
+// networkInterfaceOf names the network interface that has an address; empty if there is none.
+func networkInterfaceOf(ip net.IP) string {
 	list, err := net.Interfaces()
 	if ip == nil || err != nil {
 		return ""

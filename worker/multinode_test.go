@@ -9,15 +9,15 @@ import (
 )
 
 func TestGroupEnv(t *testing.T) {
-	if env := groupEnv(nil, 1, "127.0.0.1"); env != nil {
+	if env := rendezvousEnv(nil, 1, "127.0.0.1"); env != nil {
 		t.Errorf("an attempt on one machine gets %q", env)
 	}
-	if env := groupEnv(nil, 2, ""); !slices.Equal(env, []string{"PET_NPROC_PER_NODE=2"}) {
+	if env := rendezvousEnv(nil, 2, ""); !slices.Equal(env, []string{"PET_NPROC_PER_NODE=2"}) {
 		t.Errorf("an attempt with two GPUs on one machine gets %q", env)
 	}
 	t.Setenv("GLOO_SOCKET_IFNAME", "ib0")
 	g := &sweeps.Rendezvous{Rank: 1, Machines: 2, Address: "fd00::7", Port: 21007}
-	large, small := groupEnv(g, 8, ""), groupEnv(g, 1, "127.0.0.1")
+	large, small := rendezvousEnv(g, 8, ""), rendezvousEnv(g, 1, "127.0.0.1")
 	for _, want := range []string{
 		"MASTER_ADDR=fd00::7", "PET_MASTER_PORT=21007", "PET_NNODES=2", "NODE_RANK=1", "PET_NPROC_PER_NODE=8", "JAX_COORDINATOR_ADDRESS=[fd00::7]:21007",
 	} {
@@ -41,11 +41,11 @@ func TestPortTaken(t *testing.T) {
 		t.Fatal(err)
 	}
 	port := l.Addr().(*net.TCPAddr).Port
-	if !portTaken(&sweeps.Rendezvous{Machines: 2, Port: port}) || portTaken(&sweeps.Rendezvous{Rank: 1, Machines: 2, Port: port}) || portTaken(nil) {
+	if !isPortTaken(&sweeps.Rendezvous{Machines: 2, Port: port}) || isPortTaken(&sweeps.Rendezvous{Rank: 1, Machines: 2, Port: port}) || isPortTaken(nil) {
 		t.Errorf("port %d, which is in use", port)
 	}
 	l.Close()
-	if portTaken(&sweeps.Rendezvous{Machines: 2, Port: port}) {
+	if isPortTaken(&sweeps.Rendezvous{Machines: 2, Port: port}) {
 		t.Errorf("port %d is taken, and nobody uses it", port)
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 func TestFileSystemWithoutLinksIsNoLostWorker(t *testing.T) {
 	at := &attempt{agent: &Agent{}, task: &sweeps.Task{}}
-	if end := at.neverBegan(fmt.Errorf("create the view: %w", fileio.ErrVolumeWithoutSymlinks)); end.Outcome.Class != sweeps.ClassSpec {
+	if end := at.startFailure(fmt.Errorf("create the view: %w", fileio.ErrVolumeWithoutSymlinks)); end.Outcome.Class != sweeps.ClassSpec {
 		t.Errorf("got %+v", end.Outcome)
 	}
 }

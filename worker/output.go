@@ -22,7 +22,7 @@ type output struct {
 	limit    logLimit
 	log      *slog.Logger
 
-	reading sync.Mutex // held by the reporter while it may read in dir
+	readMu sync.Mutex // held by the reporter while it may read in dir
 	// acked is the position up to which the coordinator has acknowledged everything. A new
 	// reporter begins there. Only the reporter uses acked, and an attempt has one reporter
 	// at a time, as sessions come one after the other.
@@ -30,33 +30,33 @@ type output struct {
 		points readCursor
 		logs   map[string]int64
 	}
-	warned int // how many warnings were logged; only the reporter uses it
+	warningCount int // how many warnings were logged; only the reporter uses it
 
-	freed map[string]freed // by stream; only trimOutputs uses it
+	trimStates map[string]trimState // by stream; only trimOutputs uses it
 
-	sampling     sync.Mutex
-	samples      map[string]exec.LogSample // by stream; guarded by sampling
+	sampleMu     sync.Mutex
+	samples      map[string]exec.LogSample // by stream; guarded by sampleMu
 	finalSamples map[string][]byte         // only the reporter uses it
 }
 
 // readCursor is a position between two points: the number of the next point, counted from 0, and the file position at which to
 // continue reading.
 type readCursor struct {
-	next int64
-	at   exec.Position
+	next     int64
+	position exec.Position
 }
 
 func newOutput(dir string, rules []sweeps.MetricRule, limit logLimit, log *slog.Logger) *output {
-	o := &output{dir: dir, follower: exec.Follow(dir, rules), limit: limit, log: log, freed: map[string]freed{}}
+	o := &output{dir: dir, follower: exec.Follow(dir, rules), limit: limit, log: log, trimStates: map[string]trimState{}}
 	o.acked.logs = map[string]int64{}
 	o.samples = map[string]exec.LogSample{}
 	o.finalSamples = map[string][]byte{}
 	return o
 }
 
-// empty reports whether the files of an attempt that has ended are empty. That is cheaper than
+// isEmpty reports whether the files of an attempt that has ended are empty. That is cheaper than
 // opening and reading them.
-func (o *output) empty() bool {
+func (o *output) isEmpty() bool {
 	if o.dir == "" {
 		return true
 	}
@@ -72,14 +72,14 @@ func (o *output) empty() bool {
 	return true
 }
 
-// maxWarned bounds the warnings logged for an attempt.
-const maxWarned = 20
+// maxLoggedWarnings bounds the warnings logged for an attempt.
+const maxLoggedWarnings = 20
 
 // warn logs warnings about the attempt's files.
 func (o *output) warn(texts []string) {
 	for _, text := range texts {
-		o.warned++
-		if o.warned <= maxWarned {
+		o.warningCount++
+		if o.warningCount <= maxLoggedWarnings {
 			o.log.Warn("a problem with the attempt's files", "warning", text)
 		}
 	}
@@ -87,6 +87,7 @@ func (o *output) warn(texts []string) {
 
 // cursorFile holds the position from which on an attempt's points can be read, if a released worker has freed output without
 // saving its values.
+// Compatibility: needed for releases up to 59b84696.
 const cursorFile = "place.json"
 
 type savedCursor struct {

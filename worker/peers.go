@@ -36,41 +36,41 @@ type peers struct {
 
 	client http.Client
 
-	mu         sync.Mutex
-	address    string      // where this worker serves; empty before the first piece, and if it cannot
-	server     http.Server // runs if there is an address
-	tried      bool        // whether to serve
-	mine       map[string]neighbour
-	unreported []string       // pieces that the coordinator does not know of
-	failed     map[string]int // how often a worker in a row did not give a piece, by address
+	mu               sync.Mutex
+	address          string      // where this worker serves; empty before the first piece, and if it cannot
+	server           http.Server // runs if there is an address
+	triedServing     bool        // whether to serve
+	ownChunks        map[string]localChunk
+	unreportedChunks []string       // pieces that the coordinator does not know of
+	failures         map[string]int // how often a worker in a row did not give a piece, by address
 }
 
 const (
-	// peerPause is how long another worker may send nothing.
-	peerPause = 20 * time.Second
-	// askAgain is the time between two questions for a piece that another worker is getting.
-	askAgain = 200 * time.Millisecond
+	// peerTimeout is how long another worker may send nothing.
+	peerTimeout = 20 * time.Second
+	// locateInterval is the time between two requests for a piece that another worker is getting.
+	locateInterval = 200 * time.Millisecond
 )
 
 func newPeers(cfg Config, worker sweeps.WorkerID) *peers {
 	p := &peers{
 		worker: worker, host: cfg.Address, tls: cfg.BetweenWorkers, locator: cfg.Locator, transfer: cfg.Transfer, log: cfg.Log,
-		mine: map[string]neighbour{}, failed: map[string]int{},
+		ownChunks: map[string]localChunk{}, failures: map[string]int{},
 	}
 	p.client.Transport = &http.Transport{
 		TLSClientConfig: p.tls, DialContext: (&net.Dialer{Timeout: 3 * time.Second}).DialContext, TLSHandshakeTimeout: 5 * time.Second,
-		ResponseHeaderTimeout: peerPause, IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 4,
+		ResponseHeaderTimeout: peerTimeout, IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 4,
 	}
 	return p
 }
 
-// alone reports whether there are no other workers to speak to.
-func (p *peers) alone() bool { return p.tls == nil || p.locator == nil || p.host == "" }
+// isDisabled reports whether there are no other workers to speak to.
+func (p *peers) isDisabled() bool { return p.tls == nil || p.locator == nil || p.host == "" }
 
-// get returns a piece, from wherever the coordinator says. byWorker says that another worker gave it.
-func (p *peers) get(ctx context.Context, piece chunk.Piece) (data []byte, byWorker bool, err error) {
-	for !p.alone() {
-		from, later, err := p.ask(ctx, piece.Digest)
+// getChunk returns a piece, from wherever the coordinator says. byWorker says that another worker gave it.
+func (p *peers) getChunk(ctx context.Context, piece chunk.Piece) (data []byte, byWorker bool, err error) {
+	for !p.isDisabled() {
+		from, later, err := p.locateChunk(ctx, piece.Digest)
 		if err != nil || (from == "" && !later) {
 			break // the coordinator has the piece, or knows nothing of other workers
 		}
@@ -78,11 +78,11 @@ func (p *peers) get(ctx context.Context, piece chunk.Piece) (data []byte, byWork
 			select {
 			case <-ctx.Done():
 				return nil, false, ctx.Err()
-			case <-time.After(askAgain):
+			case <-time.After(locateInterval):
 			}
 			continue
 		}
-		if !p.reachable(from) {
+		if !p.isReachable(from) {
 			break
 		}
 		data, err = p.fetch(ctx, from, piece)
@@ -99,33 +99,33 @@ func (p *peers) get(ctx context.Context, piece chunk.Piece) (data []byte, byWork
 	return data, false, err
 }
 
-// ask asks the coordinator where a piece is, and reports the new pieces.
-func (p *peers) ask(ctx context.Context, digest string) (from string, later bool, err error) {
+// locateChunk asks the coordinator where a piece is, and reports the new pieces.
+func (p *peers) locateChunk(ctx context.Context, digest string) (from string, later bool, err error) {
 	p.mu.Lock()
-	address, unreported := p.address, p.unreported
-	p.unreported = nil
+	address, unreported := p.address, p.unreportedChunks
+	p.unreportedChunks = nil
 	p.mu.Unlock()
 	from, later, err = p.locator.LocateData(ctx, p.worker, digest, address, unreported)
 	if err != nil {
 		p.mu.Lock()
-		p.unreported = append(p.unreported, unreported...)
+		p.unreportedChunks = append(p.unreportedChunks, unreported...)
 		p.mu.Unlock()
 	}
 	return from, later, err
 }
 
-func (p *peers) reachable(address string) bool {
+func (p *peers) isReachable(address string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.failed[address] < 2
+	return p.failures[address] < 2
 }
 
 func (p *peers) recordResult(address string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.failed[address]++
+	p.failures[address]++
 	if err == nil {
-		delete(p.failed, address)
+		delete(p.failures, address)
 	}
 }
 
@@ -145,8 +145,8 @@ func (p *peers) fetch(ctx context.Context, from string, piece chunk.Piece) ([]by
 	if answer.StatusCode != http.StatusOK {
 		return nil, errors.New(answer.Status)
 	}
-	silent := time.AfterFunc(peerPause, cancel)
-	defer silent.Stop()
+	timeout := time.AfterFunc(peerTimeout, cancel)
+	defer timeout.Stop()
 	data := make([]byte, piece.Size)
 	for n := 0; n < len(data); {
 		more, err := answer.Body.Read(data[n:])
@@ -154,7 +154,7 @@ func (p *peers) fetch(ctx context.Context, from string, piece chunk.Piece) ([]by
 		if err != nil && n < len(data) {
 			return nil, err
 		}
-		silent.Reset(peerPause)
+		timeout.Reset(peerTimeout)
 	}
 	if chunk.Digest(data) != piece.Digest {
 		return nil, errors.New("the chunk is corrupt")
@@ -162,15 +162,15 @@ func (p *peers) fetch(ctx context.Context, from string, piece chunk.Piece) ([]by
 	return data, nil
 }
 
-// has says that this worker has pieces, and can give them to others.
-func (p *peers) has(m *chunk.Manifest, tree string, numbers ...int) {
-	if p.alone() {
+// offerChunks says that this worker has pieces, and can give them to others.
+func (p *peers) offerChunks(m *chunk.Manifest, tree string, numbers ...int) {
+	if p.isDisabled() {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.tried {
-		p.tried = true
+	if !p.triedServing {
+		p.triedServing = true
 		p.serve()
 	}
 	if p.address == "" {
@@ -178,16 +178,16 @@ func (p *peers) has(m *chunk.Manifest, tree string, numbers ...int) {
 	}
 	for _, i := range numbers {
 		digest := m.Pieces[i].Digest
-		if _, known := p.mine[digest]; !known {
-			p.unreported = append(p.unreported, digest)
+		if _, known := p.ownChunks[digest]; !known {
+			p.unreportedChunks = append(p.unreportedChunks, digest)
 		}
-		p.mine[digest] = neighbour{m, tree, i}
+		p.ownChunks[digest] = localChunk{m, tree, i}
 	}
 }
 
-// hasAll is has for a complete copy. The coordinator hears of it at once.
-func (p *peers) hasAll(ctx context.Context, dir string) {
-	if p.alone() {
+// offerCopy is offerChunks for a complete copy. The coordinator hears of it at once.
+func (p *peers) offerCopy(ctx context.Context, dir string) {
+	if p.isDisabled() {
 		return
 	}
 	m, err := readManifest(filepath.Join(dir, "manifest"))
@@ -198,8 +198,8 @@ func (p *peers) hasAll(ctx context.Context, dir string) {
 	for i := range all {
 		all[i] = i
 	}
-	p.has(m, filepath.Join(dir, "tree"), all...)
-	if _, _, err := p.ask(ctx, ""); err != nil {
+	p.offerChunks(m, filepath.Join(dir, "tree"), all...)
+	if _, _, err := p.locateChunk(ctx, ""); err != nil {
 		p.log.Debug("cannot tell the coordinator which data this worker has", "err", err)
 	}
 }
@@ -213,7 +213,7 @@ func (p *peers) serve() {
 	}
 	p.address = listener.Addr().String()
 	p.log.Info("serving data to other workers", "at", p.address)
-	p.server = http.Server{Handler: http.HandlerFunc(p.give), ReadHeaderTimeout: peerPause, IdleTimeout: 2 * time.Minute, ErrorLog: slog.NewLogLogger(p.log.Handler(), slog.LevelDebug)}
+	p.server = http.Server{Handler: http.HandlerFunc(p.serveChunk), ReadHeaderTimeout: peerTimeout, IdleTimeout: 2 * time.Minute, ErrorLog: slog.NewLogLogger(p.log.Handler(), slog.LevelDebug)}
 	go func() {
 		if err := p.server.Serve(tls.NewListener(listener, p.tls)); !errors.Is(err, http.ErrServerClosed) {
 			p.log.Warn("no longer serving data to other workers", "err", err)
@@ -221,11 +221,11 @@ func (p *peers) serve() {
 	}()
 }
 
-// give answers another worker.
-func (p *peers) give(w http.ResponseWriter, r *http.Request) {
+// serveChunk answers another worker.
+func (p *peers) serveChunk(w http.ResponseWriter, r *http.Request) {
 	defer panics.Fatal()
 	p.mu.Lock()
-	n, has := p.mine[filepath.Base(r.URL.Path)]
+	n, has := p.ownChunks[filepath.Base(r.URL.Path)]
 	p.mu.Unlock()
 	if !has {
 		http.Error(w, "no such chunk", http.StatusNotFound)
@@ -244,7 +244,7 @@ func (p *peers) give(w http.ResponseWriter, r *http.Request) {
 func (p *peers) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.tried = true
+	p.triedServing = true
 	if p.address != "" {
 		_ = p.server.Close() // others get the pieces elsewhere
 	}

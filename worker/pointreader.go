@@ -27,18 +27,18 @@ const batchesFile = "batches.jsonl"
 
 // pointReader reads an attempt's points. Every read of the same attempt yields them in the same order.
 type pointReader struct {
-	of        *output
-	pos       exec.Position
-	journal   *os.File      // batchesFile; nil as long as there is none
-	replay    *bufio.Reader // what is in journal; nil when all of it has been read
-	whole     int64         // how many bytes of it are whole lines, as far as it was read
-	journaled int64         // the number of points up to the last position in journal
-	tail      *exec.Tail    // reads the points after the journal; nil while replay lasts
+	output          *output
+	pos             exec.Position
+	journal         *os.File      // batchesFile; nil as long as there is none
+	replay          *bufio.Reader // what is in journal; nil when all of it has been read
+	completeBytes   int64         // how many bytes of it are whole lines, as far as it was read
+	journaledPoints int64         // the number of points up to the last position in journal
+	tail            *exec.Tail    // reads the points after the journal; nil while replay lasts
 }
 
 // openPoints returns a reader of the points that follow a position.
 func (o *output) openPoints(from exec.Position) (*pointReader, error) {
-	r := &pointReader{of: o, pos: from}
+	r := &pointReader{output: o, pos: from}
 	if o.dir == "" {
 		return r, nil // it never came to run
 	}
@@ -52,23 +52,23 @@ func (o *output) openPoints(from exec.Position) (*pointReader, error) {
 	return r, nil
 }
 
-func (r *pointReader) journalPath() string { return filepath.Join(r.of.dir, batchesFile) }
+func (r *pointReader) journalPath() string { return filepath.Join(r.output.dir, batchesFile) }
 
 // read returns further points, about limit at most; none if nothing is new. ended says that
 // the attempt has ended, so that a last line without a newline counts.
 func (r *pointReader) read(limit int, ended bool) ([]sweeps.Point, error) {
-	if r.of.dir == "" {
+	if r.output.dir == "" {
 		return nil, nil
 	}
 	for r.replay != nil {
-		points, err := r.readAgain()
+		points, err := r.replayBatch()
 		if err != nil || len(points) > 0 {
 			return points, err
 		}
 	}
 	if r.tail == nil {
 		var err error
-		if r.tail, err = r.of.follower.Tail(r.pos); err != nil {
+		if r.tail, err = r.output.follower.Tail(r.pos); err != nil {
 			return nil, err
 		}
 	}
@@ -82,7 +82,7 @@ func (r *pointReader) read(limit int, ended bool) ([]sweeps.Point, error) {
 		}
 		before := r.pos
 		r.pos = b.Next
-		r.of.warn(b.Warnings)
+		r.output.warn(b.Warnings)
 		if len(b.Points) > 0 {
 			r.writeJournal(before)
 			return b.Points, nil
@@ -93,32 +93,32 @@ func (r *pointReader) read(limit int, ended bool) ([]sweeps.Point, error) {
 	}
 }
 
-// readAgain returns the points up to the next position in the journal, if they were not
+// replayBatch returns the points up to the next position in the journal, if they were not
 // read yet.
-func (r *pointReader) readAgain() ([]sweeps.Point, error) {
+func (r *pointReader) replayBatch() ([]sweeps.Point, error) {
 	line, err := r.replay.ReadBytes('\n')
 	if errors.Is(err, io.EOF) {
 		// A last line that a crash cut off is removed, so that new lines can follow.
 		r.replay = nil
-		if err := r.journal.Truncate(r.whole); err != nil {
+		if err := r.journal.Truncate(r.completeBytes); err != nil {
 			return nil, fmt.Errorf("remove the last, incomplete position from the order of the data points: %w", err)
 		}
-		_, err := r.journal.Seek(r.whole, io.SeekStart)
+		_, err := r.journal.Seek(r.completeBytes, io.SeekStart)
 		return nil, err
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the order of the data points: %w", err)
 	}
-	r.whole += int64(len(line))
+	r.completeBytes += int64(len(line))
 	var to exec.Position
 	if err := json.Unmarshal(line, &to); err != nil {
 		return nil, fmt.Errorf("the order of the data points in %s is damaged: %w", r.journal.Name(), err)
 	}
-	r.journaled = to.Seq
+	r.journaledPoints = to.Seq
 	if to.Seq <= r.pos.Seq {
 		return nil, nil
 	}
-	b, err := r.of.follower.Reread(r.pos, to)
+	b, err := r.output.follower.Reread(r.pos, to)
 	if err != nil {
 		return nil, err
 	}
@@ -128,9 +128,9 @@ func (r *pointReader) readAgain() ([]sweeps.Point, error) {
 
 // writeJournal writes the end of the batch to the journal if the order of the points could not be
 // reproduced otherwise. It also does so after every pointsBatch points, to bound how much
-// readAgain reads at once.
+// replayBatch reads at once.
 func (r *pointReader) writeJournal(before exec.Position) {
-	if printed, _ := r.pos.Moved(before); !printed && r.pos.Seq-r.journaled < pointsBatch {
+	if printed, _ := r.pos.Moved(before); !printed && r.pos.Seq-r.journaledPoints < pointsBatch {
 		return
 	}
 	line, err := json.Marshal(r.pos)
@@ -142,10 +142,10 @@ func (r *pointReader) writeJournal(before exec.Position) {
 	}
 	if err != nil {
 		// Most likely the disk is full. It is more important that the points arrive.
-		r.of.warn([]string{fmt.Sprintf("write the order of the data points: %v", err)})
+		r.output.warn([]string{fmt.Sprintf("write the order of the data points: %v", err)})
 		return
 	}
-	r.journaled = r.pos.Seq
+	r.journaledPoints = r.pos.Seq
 }
 
 // position returns how far the points have been read.

@@ -68,7 +68,7 @@ func TestPointsKeepTheirNumbers(t *testing.T) {
 			case 4: // another session, or another agent
 				s.close()
 				from := marks[random.IntN(len(marks))]
-				if s, err = out.openPoints(from.at); err != nil {
+				if s, err = out.openPoints(from.position); err != nil {
 					t.Fatal(err)
 				}
 				next = from.next

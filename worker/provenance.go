@@ -14,11 +14,11 @@ import (
 	"swath/worker/exec"
 )
 
-// runs records which program attempts run, and warns if a program is edited while its sweep
+// provenanceCache records which program attempts run, and warns if a program is edited while its sweep
 // runs. The attempts of a sweep share what is common to them. The zero value is ready for use.
-type runs struct {
-	of memo.Cache[runKey, *programRun]
-	mu sync.Mutex // guards each programRun
+type provenanceCache struct {
+	programs memo.Cache[runKey, *programRun]
+	mu       sync.Mutex // guards each programRun
 
 	checkouts memo.Cache[checkoutKey, *code.Checkout]
 }
@@ -31,35 +31,35 @@ type runKey struct {
 
 // programRun is what the attempts of a runKey ran last.
 type programRun struct {
-	program *code.Program // nil of a built-in trainer
-	version code.Version
-	alike   map[string]*sweeps.Provenance // of that version, by the attempts' GPUs, environment and command, and how they were started
+	program     *code.Program // nil of a built-in trainer
+	version     code.Version
+	provenances map[string]*sweeps.Provenance // of that version, by the attempts' GPUs, environment and command, and how they were started
 }
 
-// maxAlike bounds the cached runs of a program, because each trial may have a command of its own.
-const maxAlike = 1000
+// maxCachedProvenances bounds the cached runs of a program, because each trial may have a command of its own.
+const maxCachedProvenances = 1000
 
-// submitted reports whether the program in a directory is the one that was submitted, as far as the task says which one that was.
-func (r *runs) submitted(at *attempt, dir string) bool {
+// hasSubmittedCode reports whether the program in a directory is the one that was submitted, as far as the task says which one that was.
+func (r *provenanceCache) hasSubmittedCode(at *attempt, dir string) bool {
 	task := at.task
 	if task.Code.Version == "" {
 		return true
 	}
-	return sweeps.SameCode(r.in(at, dir).Digest()+at.named(dir), task.Code.Version) && at.mismatch(dir) == ""
+	return sweeps.SameCode(r.programIn(at, dir).Digest()+at.configVersion(dir), task.Code.Version) && at.codeMismatch(dir) == ""
 }
 
-// in returns the attempt's program as it is in a directory.
-func (r *runs) in(at *attempt, dir string) *code.Program {
+// programIn returns the attempt's program as it is in a directory.
+func (r *provenanceCache) programIn(at *attempt, dir string) *code.Program {
 	key := runKey{sweep: at.start.Ref.Sweep, dir: dir}
-	p := r.of.Of(key, func() *programRun { return &programRun{program: openProgram(dir, at.task)} })
+	p := r.programs.Of(key, func() *programRun { return &programRun{program: openProgram(dir, at.task)} })
 	if p.program.Digest() == "" {
-		r.of.Forget(key) // the user may still put it there
+		r.programs.Forget(key) // the user may still put it there
 	}
 	return p.program
 }
 
-// named is what the attempt's parameters and config files add to the version of the program in a directory.
-func (at *attempt) named(dir string) string {
+// configVersion is what the attempt's parameters and config files add to the version of the program in a directory.
+func (at *attempt) configVersion(dir string) string {
 	var values []any
 	for _, leaf := range at.start.Params.Leaves() {
 		values = append(values, leaf.Value)
@@ -71,10 +71,10 @@ func (at *attempt) named(dir string) string {
 }
 
 // program returns what the attempts that run a command have in common.
-func (r *runs) program(at *attempt, cmd exec.Command) *programRun {
-	return r.of.Of(runKey{at.start.Ref.Sweep, cmd.Dir, cmd.Path}, func() *programRun {
+func (r *provenanceCache) program(at *attempt, cmd exec.Command) *programRun {
+	return r.programs.Of(runKey{at.start.Ref.Sweep, cmd.Dir, cmd.Path}, func() *programRun {
 		if at.task.Trainer == "" {
-			return &programRun{program: code.Open(cmd.Dir, asStarted(code.CommandWords(cmd.Dir, at.task), cmd))}
+			return &programRun{program: code.Open(cmd.Dir, commandAsStarted(code.CommandWords(cmd.Dir, at.task), cmd))}
 		}
 		return &programRun{version: code.Version{Digest: at.agent.cfg.Version}}
 	})
@@ -82,41 +82,41 @@ func (r *runs) program(at *attempt, cmd exec.Command) *programRun {
 
 // watchEdits notes the state of the program's files before the attempt starts. The returned function reports whether they were
 // edited since.
-func (r *runs) watchEdits(at *attempt, cmd exec.Command) (edited func() bool) {
+func (r *provenanceCache) watchEdits(at *attempt, cmd exec.Command) (edited func() bool) {
 	p := r.program(at, cmd).program
 	if p == nil {
 		return func() bool { return false }
 	}
-	revision, named := p.Revision(), at.named(cmd.Dir)
-	return func() bool { return p.Revision() != revision || at.named(cmd.Dir) != named }
+	revision, named := p.Revision(), at.configVersion(cmd.Dir)
+	return func() bool { return p.Revision() != revision || at.configVersion(cmd.Dir) != named }
 }
 
-// checkRecovered marks an attempt of an earlier agent if the program's files differ from the version that the attempt started with.
-func (at *attempt) checkRecovered() {
-	run := at.runInfo()
+// markIfCodeChanged marks an attempt of an earlier agent if the program's files differ from the version that the attempt started with.
+func (at *attempt) markIfCodeChanged() {
+	run := at.currentProvenance()
 	if run == nil || at.task.Trainer != "" || isCopiedFunction(at.task) {
 		return
 	}
-	if now := openProgram(run.Dir, at.task).Digest() + at.named(run.Dir); !sweeps.SameCode(now, run.Code) {
-		at.markEdited()
+	if now := openProgram(run.Dir, at.task).Digest() + at.configVersion(run.Dir); !sweeps.SameCode(now, run.Code) {
+		at.markCodeEdited()
 	}
 }
 
-// markEdited records that the program was edited while the attempt ran, so that users are warned and the result is not reused.
-func (at *attempt) markEdited() {
+// markCodeEdited records that the program was edited while the attempt ran, so that users are warned and the result is not reused.
+func (at *attempt) markCodeEdited() {
 	at.log.Warn("the code was edited while the trial ran, so its result may come from either version")
 	at.mu.Lock()
 	defer at.mu.Unlock()
-	at.ran = at.ran.Edited()
+	at.provenance = at.provenance.Edited()
 }
 
-// find returns what an attempt that has just started runs. how says in which way it was started.
-func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Provenance {
+// provenanceOf returns what an attempt that has just started runs. how says in which way it was started.
+func (r *provenanceCache) provenanceOf(at *attempt, cmd exec.Command, how string) *sweeps.Provenance {
 	task, p := at.task, r.program(at, cmd)
 	var now code.Version // read without the lock, so that other programs need not wait
 	named := ""
 	if p.program != nil {
-		named = at.named(cmd.Dir)
+		named = at.configVersion(cmd.Dir)
 		now = p.program.Version()
 		if at.agent.cache.contains(cmd.Dir) {
 			now.Commit, now.Dirty = task.Code.Commit, task.Code.Dirty // the copy is no repository
@@ -132,24 +132,24 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Provenanc
 		if was := p.version.Digest; was != "" && was != now.Digest {
 			at.log.Warn("the code changed during the sweep; this trial and later ones run the new version", "was", was, "is", now.Digest)
 		}
-		p.version, p.alike = now, nil
+		p.version, p.provenances = now, nil
 	}
 	gpus := at.agent.gpus.describe(at.start.GPUs)
 	files, texts := at.filesAtStart()
 	name := strings.Join(slices.Concat(gpus, []string{how, named, fmt.Sprint(files)}, env, words), "\x00")
-	run := p.alike[name]
+	run := p.provenances[name]
 	if run == nil {
 		run = &sweeps.Provenance{
-			Command: words, Env: env, Program: cmd.Path, Python: at.python(cmd.Path, cmd.Env), Dir: cmd.Dir,
+			Command: words, Env: env, Program: cmd.Path, Python: at.pythonInterpreter(cmd.Path, cmd.Env), Dir: cmd.Dir,
 			Code: strings.TrimSpace(p.version.Digest + named), Commit: p.version.Commit, Dirty: p.version.Dirty,
-			Host: hostname(0), Processor: at.agent.cfg.Processor, Cores: at.agent.cfg.Resources.CPUs, GPUs: gpus, Warm: how,
+			Host: numberedHostname(0), Processor: at.agent.cfg.Processor, Cores: at.agent.cfg.Resources.CPUs, GPUs: gpus, Warm: how,
 			Files: files, Texts: texts,
 		}
 		run.Identify()
-		if p.alike == nil || len(p.alike) >= maxAlike {
-			p.alike = map[string]*sweeps.Provenance{}
+		if p.provenances == nil || len(p.provenances) >= maxCachedProvenances {
+			p.provenances = map[string]*sweeps.Provenance{}
 		}
-		p.alike[name] = run
+		p.provenances[name] = run
 	}
 	return run
 }
@@ -177,10 +177,10 @@ func (at *attempt) recordedCommand(cmd exec.Command) []string {
 		if len(variables) > 0 {
 			variables = slices.Insert(variables, 0, "env")
 		}
-		return append(variables, asStarted(words, cmd)...)
+		return append(variables, commandAsStarted(words, cmd)...)
 	}
-	named := complete(command.Named(task, at.given, values), values.VariableMacros(task.Command, at.given), nil)
-	params := plain.Names.Params(at.given)
+	named := complete(command.Named(task, at.givenParams, values), values.VariableMacros(task.Command, at.givenParams), nil)
+	params := plain.Names.Params(at.givenParams)
 	ran, err := command.Line(task, params, values)
 	if err != nil {
 		return named // prepare has built the same line
@@ -188,8 +188,8 @@ func (at *attempt) recordedCommand(cmd exec.Command) []string {
 	return command.Exact(named, complete(ran, values.Variables(task.Command, params), plain.Names), at.start.Params, plain)
 }
 
-// asStarted adapts a command to how it was started. Package exec leaves out env, and may have found another interpreter.
-func asStarted(words []string, cmd exec.Command) []string {
+// commandAsStarted adapts a command to how it was started. Package exec leaves out env, and may have found another interpreter.
+func commandAsStarted(words []string, cmd exec.Command) []string {
 	if len(words) > 1 && filepath.Base(words[0]) == "env" && filepath.Base(cmd.Argv[0]) != "env" {
 		words = words[1:]
 	}
@@ -200,7 +200,7 @@ func asStarted(words []string, cmd exec.Command) []string {
 }
 
 // describe says in words which devices an attempt was given.
-func (g *gpus) describe(shares []sweeps.GPUShare) (list []string) {
+func (g *gpuTracker) describe(shares []sweeps.GPUShare) (list []string) {
 	for _, s := range shares {
 		text := s.GPU
 		for _, d := range g.set.Devices {

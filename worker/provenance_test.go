@@ -69,7 +69,7 @@ func TestWhatRunsIsAdopted(t *testing.T) {
 	c.start(o.Start)
 	o.pid()
 	testutil.Until(t, "its record", func() bool {
-		b, err := os.ReadFile(filepath.Join(home, "worker", "0", "attempts", attemptDir(o.Ref), attemptFile))
+		b, err := os.ReadFile(filepath.Join(home, "worker", "0", "attempts", attemptDirName(o.Ref), attemptFile))
 		return err == nil && strings.Contains(string(b), `"run":{`)
 	})
 	first.signal(syscall.SIGKILL)

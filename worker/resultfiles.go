@@ -26,19 +26,19 @@ import (
 // resultFiles remembers the files with results in the directories of programs.
 type resultFiles struct {
 	mu     sync.Mutex
-	of     memo.Cache[string, *resultFolder]
+	dirs   memo.Cache[string, *resultDir]
 	clocks fileio.Clocks
 }
 
-type resultFolder struct {
-	ended time.Time           // when the last trial ended
-	files map[string]seenFile // as they were then
-	file  string              // that had the last result, with # for numbers
+type resultDir struct {
+	lastEnd time.Time           // when the last trial ended
+	files   map[string]seenFile // as they were then
+	file    string              // that had the last result, with # for numbers
 	// isPrivate says that only one trial writes there. That does not hold where its links lead.
 	isPrivate bool
 
 	// The last result file that concurrent trials wrote, and their sweep. Only the first trial to end sees that the file has changed.
-	contested      string
+	contestedFile  string
 	contestedSweep sweeps.SweepID
 }
 
@@ -47,55 +47,55 @@ type seenFile struct {
 	used bool // a trial has taken the text for its result, or could not tell whose it is
 }
 
-// addWritten adds the file that has the objective to the output of an attempt that has ended and has no value of it. If other trials may have
+// appendResultFile adds the file that has the objective to the output of an attempt that has ended and has no value of it. If other trials may have
 // written the file, it adds nothing and says so.
-func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint) {
-	run, objective := at.runInfo(), at.task.Objective
-	if run == nil || run.Dir == "" || objective == "" || at.task.Trainer != "" || at.isSecondary() || read.Has(objective) {
+func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps.Hint) {
+	run, objective := at.currentProvenance(), at.task.Objective
+	if run == nil || run.Dir == "" || objective == "" || at.task.Trainer != "" || at.isSecondaryNode() || read.Has(objective) {
 		return false, hint
 	}
-	_, began, ended := at.span()
+	_, began, ended := at.runInterval()
 	all := &at.agent.results
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	folder := all.of.Of(run.Dir, func() *resultFolder { return &resultFolder{files: map[string]seenFile{}} })
-	if folder.file == "" && at.start.Ref.Index >= firstTrials {
+	workDir := all.dirs.Of(run.Dir, func() *resultDir { return &resultDir{files: map[string]seenFile{}} })
+	if workDir.file == "" && at.start.Ref.Index >= firstTrials {
 		return false, hint // the first trials wrote none, and looking takes time
 	}
-	others := at.beside(run.Dir)
-	beside := folder.ended.After(began) || len(others) > 0
-	if ended.After(folder.ended) { // trials are not examined in the order in which they ended
-		folder.ended = ended
+	others := at.concurrentTrialParams(run.Dir)
+	overlapped := workDir.lastEnd.After(began) || len(others) > 0
+	if ended.After(workDir.lastEnd) { // trials are not examined in the order in which they ended
+		workDir.lastEnd = ended
 	}
 	hasResult := func(text string) bool {
-		_, forms, _, err := exec.ReadOutput(at.task.Metrics, strings.NewReader(withTitle("file", text)), strings.NewReader(""))
+		_, forms, _, err := exec.ReadOutput(at.task.Metrics, strings.NewReader(withFileHeading("file", text)), strings.NewReader(""))
 		return err == nil && forms[objective].Line != ""
 	}
 	file, text, own := "", "", true
-	for _, dir := range at.ownDirs() {
+	for _, dir := range at.privateDirs() {
 		if file == "" {
-			private := &resultFolder{files: map[string]seenFile{}, file: folder.file, isPrivate: true}
-			file, text, _ = private.find(dir, all.clocks.Ahead, began, ended, at.written(), nil, hasResult)
-			folder.file = private.file
+			private := &resultDir{files: map[string]seenFile{}, file: workDir.file, isPrivate: true}
+			file, text, _ = private.findResultFile(dir, all.clocks.Ahead, began, ended, at.paramsForPaths(), nil, hasResult)
+			workDir.file = private.file
 		}
 	}
 	if file == "" {
-		file, text, own = folder.find(run.Dir, all.clocks.Ahead, began, ended, at.written(), others, hasResult)
+		file, text, own = workDir.findResultFile(run.Dir, all.clocks.Ahead, began, ended, at.paramsForPaths(), others, hasResult)
 	}
-	if file == "" && beside && folder.contestedSweep == at.start.Ref.Sweep {
-		file, own = folder.contested, false
+	if file == "" && overlapped && workDir.contestedSweep == at.start.Ref.Sweep {
+		file, own = workDir.contestedFile, false
 	}
 	switch {
 	case file == "":
 		return false, hint
-	case beside && !own:
-		folder.contested, folder.contestedSweep = file, at.start.Ref.Sweep
+	case overlapped && !own:
+		workDir.contestedFile, workDir.contestedSweep = file, at.start.Ref.Sweep
 		return false, sweeps.Hintf(sweeps.WarnShared, "it ended without a value of the objective %s. The file %s has one, but concurrent trials overwrite this file, so the value may be another trial's; "+
-			"hint: %s", objective, file, at.ownCopy(run.Dir, []string{filepath.Join(run.Dir, file)}))
+			"hint: %s", objective, file, at.privateCopyRemedy(run.Dir, []string{filepath.Join(run.Dir, file)}))
 	}
 	f, err := os.OpenFile(filepath.Join(at.dir, wire.Stdout), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err == nil {
-		_, err = f.WriteString(withTitle(file, text))
+		_, err = f.WriteString(withFileHeading(file, text))
 		_ = f.Close() // the attempt's files need not survive the machine
 	}
 	if err != nil {
@@ -104,97 +104,97 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 	return err == nil, hint
 }
 
-// withTitle returns a file's text as it is added to the output. There, a file with only a number, such as a counter, is no result.
-func withTitle(file, text string) string { return fmt.Sprintf("\n==> %s <==\n%s\n", file, text) }
+// withFileHeading returns a file's text as it is added to the output. There, a file with only a number, such as a counter, is no result.
+func withFileHeading(file, text string) string { return fmt.Sprintf("\n==> %s <==\n%s\n", file, text) }
 
-// ownDirs returns the directories in which no other trial writes. The checkpoint directory has the outputs of a view.
-func (at *attempt) ownDirs() []string {
+// privateDirs returns the directories in which no other trial writes. The checkpoint directory has the outputs of a view.
+func (at *attempt) privateDirs() []string {
 	if at.view == nil {
 		return []string{exec.ArtifactDir(at.dir)}
 	}
 	return []string{exec.ArtifactDir(at.dir), at.uploads.CheckpointDir, at.view.Dir()}
 }
 
-// written returns the parameters as paths may have them: with the trial's id in place of ${trial}.
-func (at *attempt) written() sweeps.Params {
+// paramsForPaths returns the parameters as paths may have them: with the trial's id in place of ${trial}.
+func (at *attempt) paramsForPaths() sweeps.Params {
 	return command.NamesOf(at.start.TrialID, at.start.Ref.Index, at.task.Sweep).Params(at.start.Params)
 }
 
-// beside returns the parameters of the other attempts that ran in a directory while this one did.
-func (at *attempt) beside(dir string) (others []sweeps.Params) {
-	_, began, ended := at.span()
-	for _, other := range at.agent.held() {
-		if where, from, to := other.span(); other != at && where == dir && from.Before(ended) && to.After(began) {
-			others = append(others, other.written())
+// concurrentTrialParams returns the parameters of the other attempts that ran in a directory while this one did.
+func (at *attempt) concurrentTrialParams(dir string) (others []sweeps.Params) {
+	_, began, ended := at.runInterval()
+	for _, other := range at.agent.heldAttempts() {
+		if where, from, to := other.runInterval(); other != at && where == dir && from.Before(ended) && to.After(began) {
+			others = append(others, other.paramsForPaths())
 		}
 	}
 	return others
 }
 
-// find returns the file with a result that changed last between two moments, and what was written to it then. A file whose path has the values
-// of the trial's parameters, and fewer of the other trials that ran, is the trial's own, and comes before others. ahead returns the offset
+// findResultFile returns the file with a result that changed last between two moments, and what was written to it then. A file whose path has the values
+// of the trial's parameters, and fewer of the other trials that ran, is the trial's own, and comes before others. clockOffset returns the offset
 // of the clock that dates the files of a directory.
-func (r *resultFolder) find(dir string, ahead func(dir string) time.Duration, began, ended time.Time, params sweeps.Params, others []sweeps.Params,
+func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time.Duration, began, ended time.Time, params sweeps.Params, others []sweeps.Params,
 	hasResult func(string) bool,
 ) (file, text string, own bool) {
 	const (
-		size     = 256 << 10
-		tick     = 10 * time.Millisecond // the clock of a file system may be late
-		mostSkew = 24 * time.Hour
+		maxSize = 256 << 10
+		tick    = 10 * time.Millisecond // the clock of a file system may be late
+		maxSkew = 24 * time.Hour
 	)
-	likeliest, changed := -1, time.Time{}
+	bestRank, changed := -1, time.Time{}
 	consider := func(path string, entry fs.DirEntry) {
-		below, _ := filepath.Rel(dir, path)
+		name, _ := filepath.Rel(dir, path)
 		st, err := entry.Info()
-		if err != nil || !st.Mode().IsRegular() || st.Size() > size || isOutput(st) {
+		if err != nil || !st.Mode().IsRegular() || st.Size() > maxSize || isOwnStdoutOrStderr(st) {
 			return
 		}
-		if began.Sub(st.ModTime()) > mostSkew { // measuring a clock writes to the directory, which may be a linked dataset
+		if began.Sub(st.ModTime()) > maxSkew { // measuring a clock writes to the directory, which may be a linked dataset
 			return
 		}
-		modified := st.ModTime().Add(-ahead(filepath.Dir(path)))
+		modified := st.ModTime().Add(-clockOffset(filepath.Dir(path)))
 		if modified.Before(began.Add(-tick)) || modified.After(ended.Add(tick)) {
 			return
 		}
 		b, _ := os.ReadFile(path) // a file that cannot be read has no result
-		now, known := string(b), r.files[below]
-		before, named := known.text, namedParameters(below, params)
-		isOwn := named > 0 && !slices.ContainsFunc(others, func(other sweeps.Params) bool { return namedParameters(below, other) >= named })
+		content, known := string(b), r.files[name]
+		before, named := known.text, countParamsInPath(name, params)
+		isOwn := named > 0 && !slices.ContainsFunc(others, func(other sweeps.Params) bool { return countParamsInPath(name, other) >= named })
 		if isOwn && !known.used {
 			before = "" // whoever saw the file before did not write it
 		}
-		if now == before {
+		if content == before {
 			return // an earlier trial wrote it
 		}
-		r.files[below] = seenFile{text: now}
-		if added, is := strings.CutPrefix(now, before); is && before != "" { // each trial adds a row to a table
+		r.files[name] = seenFile{text: content}
+		if added, ok := strings.CutPrefix(content, before); ok && before != "" { // each trial adds a row to a table
 			headings, _, _ := strings.Cut(before, "\n")
-			now = headings + "\n" + added
+			content = headings + "\n" + added
 		}
-		likely := 0
-		if numbers().ReplaceAllString(below, "#") == r.file {
-			likely = 4 // as in the trials before
+		rank := 0
+		if digitRun().ReplaceAllString(name, "#") == r.file {
+			rank = 4 // as in the trials before
 		}
-		now, isJSON := exec.AsOutput(below, now)
+		content, isJSON := exec.AsOutput(name, content)
 		if isJSON {
-			likely++
+			rank++
 		}
 		if isOwn {
-			likely += 2
+			rank += 2
 		}
-		isBest := likely > likeliest || (likely == likeliest && modified.After(changed))
-		if isBest && hasResult(now) {
-			file = below
-			text = now
+		isBest := rank > bestRank || (rank == bestRank && modified.After(changed))
+		if isBest && hasResult(content) {
+			file = name
+			text = content
 			own = isOwn
-			likeliest = likely
+			bestRank = rank
 			changed = modified
 		}
 	}
 	// A file that is overwritten does not change its directory. If this search is incomplete, so is that for shared files, which reports it.
-	code.Search{Roots: []string{dir}, Since: began.Add(min(ahead(dir), 0) - tick), Links: !r.isPrivate}.Run(func(l code.Listing) {
+	code.Search{Roots: []string{dir}, Since: began.Add(min(clockOffset(dir), 0) - tick), Links: !r.isPrivate}.Run(func(l code.Listing) {
 		files := l.Files
-		if below, _ := filepath.Rel(dir, l.Dir); !l.Complete && resultsName().MatchString(below) {
+		if name, _ := filepath.Rel(dir, l.Dir); !l.Complete && resultsName().MatchString(name) {
 			files, _ = os.ReadDir(l.Dir) // its series are the results of earlier runs, which may have the same names
 		}
 		for _, e := range files {
@@ -203,17 +203,17 @@ func (r *resultFolder) find(dir string, ahead func(dir string) time.Duration, be
 	})
 	if file != "" {
 		r.files[file] = seenFile{r.files[file].text, true}
-		r.file = numbers().ReplaceAllString(file, "#")
+		r.file = digitRun().ReplaceAllString(file, "#")
 	}
 	return file, text, own
 }
 
 var resultsName = lazyregexp.New(`(?i)^\.$|result|out|metric|score|eval|log`)
 
-var numbers = lazyregexp.New(`\d+`)
+var digitRun = lazyregexp.New(`\d+`)
 
-// isOutput reports whether a file has the output of this process, which quotes results.
-func isOutput(file fs.FileInfo) bool {
+// isOwnStdoutOrStderr reports whether a file has the output of this process, which quotes results.
+func isOwnStdoutOrStderr(file fs.FileInfo) bool {
 	for _, f := range []*os.File{os.Stdout, os.Stderr} {
 		if st, err := f.Stat(); err == nil && os.SameFile(st, file) {
 			return true
@@ -222,14 +222,14 @@ func isOutput(file fs.FileInfo) bool {
 	return false
 }
 
-// namedParameters returns how many parameters have their value in a path, as block-16/result.txt has that of block.
-func namedParameters(path string, params sweeps.Params) (n int) {
+// countParamsInPath returns how many parameters have their value in a path, as block-16/result.txt has that of block.
+func countParamsInPath(path string, params sweeps.Params) (n int) {
 	words := strings.FieldsFunc(path, func(r rune) bool { return strings.ContainsRune("/\\-_= ", r) })
 	for _, value := range params {
 		text := sweeps.FormatValue(value)
 		isParentDir := strings.Contains(text, "/") && strings.HasPrefix(path, strings.TrimSuffix(filepath.Clean(text), "/")+"/")
 		isValue := func(word string) bool {
-			word = ending().ReplaceAllString(word, "")
+			word = fileExtension().ReplaceAllString(word, "")
 			return word == text || strings.TrimLeft(word, letters) == text
 		}
 		if isParentDir || slices.ContainsFunc(words, isValue) {
@@ -241,5 +241,5 @@ func namedParameters(path string, params sweeps.Params) (n int) {
 
 const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
-// ending matches the extension of a file's name, which begins with a letter: 0.1 has none.
-var ending = lazyregexp.New(`\.[A-Za-z]\w*$`)
+// fileExtension matches the extension of a file's name, which begins with a letter: 0.1 has none.
+var fileExtension = lazyregexp.New(`\.[A-Za-z]\w*$`)

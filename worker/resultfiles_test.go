@@ -11,7 +11,7 @@ import (
 )
 
 // findResult writes files during a trial with lr 0.1, each later than the one before, and looks for the result.
-func findResult(t *testing.T, r *resultFolder, dir string, others []sweeps.Params, namesAndTexts ...string) (file, text string, own bool) {
+func findResult(t *testing.T, r *resultDir, dir string, others []sweeps.Params, namesAndTexts ...string) (file, text string, own bool) {
 	t.Helper()
 	began := time.Unix(1e9, 0)
 	for i := 0; i < len(namesAndTexts); i += 2 {
@@ -21,7 +21,7 @@ func findResult(t *testing.T, r *resultFolder, dir string, others []sweeps.Param
 			t.Fatal(err)
 		}
 	}
-	file, text, own = r.find(dir, sameClock, began, began.Add(time.Minute), sweeps.Params{"lr": 0.1}, others, func(text string) bool { return strings.Contains(text, "acc") })
+	file, text, own = r.findResultFile(dir, sameClock, began, began.Add(time.Minute), sweeps.Params{"lr": 0.1}, others, func(text string) bool { return strings.Contains(text, "acc") })
 	return filepath.ToSlash(file), text, own
 }
 
@@ -41,7 +41,7 @@ func TestResultIsReadFromTheLikeliestFile(t *testing.T) {
 		{"at any depth", []string{"a/b/c/d/e", "acc=2"}, nil, "a/b/c/d/e", "acc=2", false},
 		{"not a large file", []string{"a", strings.Repeat("acc=1\n", 50_000)}, nil, "", "", false},
 	} {
-		file, text, own := findResult(t, &resultFolder{files: map[string]seenFile{}}, t.TempDir(), c.others, c.files...)
+		file, text, own := findResult(t, &resultDir{files: map[string]seenFile{}}, t.TempDir(), c.others, c.files...)
 		if file != c.file || text != c.text || own != c.own {
 			t.Errorf("%s: found %q with %.40q, own %v", c.name, file, text, own)
 		}
@@ -49,7 +49,7 @@ func TestResultIsReadFromTheLikeliestFile(t *testing.T) {
 }
 
 func TestTrialDoesNotInheritAnEarlierTrialsResult(t *testing.T) {
-	r, dir := &resultFolder{files: map[string]seenFile{}}, t.TempDir()
+	r, dir := &resultDir{files: map[string]seenFile{}}, t.TempDir()
 	putFile(t, filepath.Join(dir, "written at another time"), "acc=9")
 	for i, c := range []struct {
 		files []string
@@ -80,8 +80,8 @@ func TestFilesInAHomeAreNoResult(t *testing.T) {
 			}
 		}
 		began, ended := time.Now().Add(-time.Minute), time.Now().Add(time.Minute)
-		results := resultFolder{files: map[string]seenFile{}}
-		if file, _, _ := results.find(dir, sameClock, began, ended, nil, nil, func(string) bool { return true }); file != "" {
+		results := resultDir{files: map[string]seenFile{}}
+		if file, _, _ := results.findResultFile(dir, sameClock, began, ended, nil, nil, func(string) bool { return true }); file != "" {
 			t.Errorf("home %s: %s counts as a result", home, file)
 		}
 	}
@@ -99,8 +99,8 @@ func TestResultIsFoundAlthoughTheServersClockIsOff(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		r := resultFolder{files: map[string]seenFile{}}
-		file, _, _ := r.find(dir, func(string) time.Duration { return offset }, began, began.Add(2*time.Second), nil, nil, func(string) bool { return true })
+		r := resultDir{files: map[string]seenFile{}}
+		file, _, _ := r.findResultFile(dir, func(string) time.Duration { return offset }, began, began.Add(2*time.Second), nil, nil, func(string) bool { return true })
 		if file != "results.txt" || len(r.files) != 1 {
 			t.Errorf("offset %v: found %q among %v, want only results.txt", offset, file, r.files)
 		}

@@ -60,7 +60,7 @@ func TestCheckpointDirectoryKeepsItsPath(t *testing.T) {
 		m = d.resumed(m, script)
 	}
 	gone(t, strings.TrimSpace(path))
-	if left, err := os.ReadDir(r.home.trials()); err != nil || len(left) > 0 {
+	if left, err := os.ReadDir(r.home.trialsDir()); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
 }
@@ -84,7 +84,7 @@ func TestContinuedTrialBorrowsItsParentsPath(t *testing.T) {
 	c.start(first)
 	c.until("the first child", func() bool { return c.logs[first.Ref][wire.Stdout] != "" })
 	a.salvageAbandonedTrials() // as another agent of the home does when it starts
-	if got := c.log(first.Ref, wire.Stdout); got != path || empty(strings.TrimSpace(path)) || !isDir(strings.TrimSpace(path)) {
+	if got := c.log(first.Ref, wire.Stdout); got != path || hasNoEntries(strings.TrimSpace(path)) || !canEnterDir(strings.TrimSpace(path)) {
 		t.Errorf("the first child runs in %q, want its parent's files in %q", got, path)
 	}
 	c.start(second)

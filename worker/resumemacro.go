@@ -14,10 +14,10 @@ import (
 	"swath/worker/exec"
 )
 
-// findCheckpoint returns the attempt's lookup for ${resume}. It records what the script is told, because a script that was given its
+// resumeMacroLookup returns the attempt's lookup for ${resume}. It records what the script is told, because a script that was given its
 // checkpoint has probably loaded it.
-func (at *attempt) findCheckpoint() func(pattern string) string {
-	find := checkpointFinder(at.names()["checkpoints"], exec.ReportFile(at.dir))
+func (at *attempt) resumeMacroLookup() func(pattern string) string {
+	find := checkpointFinder(at.macroValues()["checkpoints"], exec.ReportFile(at.dir))
 	return func(pattern string) string {
 		found := find(pattern)
 		at.uploads.NoteResumeMacro(found != "")

@@ -23,8 +23,8 @@ func TestLeavingPrecedesReportsAtShutdown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &session{agent: &Agent{leaving: make(chan struct{})}, conn: conn, ctx: t.Context()}
-	close(s.agent.leaving)
+	s := &session{agent: &Agent{shutdownBegun: make(chan struct{})}, conn: conn, ctx: t.Context()}
+	close(s.agent.shutdownBegun)
 	for _, m := range []wire.WorkerMessage{wire.Hello{}, wire.Exited{}, wire.Exited{}} {
 		if err := s.send(m); err != nil {
 			t.Fatal(err)

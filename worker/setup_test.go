@@ -62,7 +62,7 @@ func TestMissingDataIsFetched(t *testing.T) {
 }
 
 // If a missing directory cannot be downloaded, the worker names it, and the attempt does not count as a retry.
-func TestMissingFolderIsNamed(t *testing.T) {
+func TestMissingDirectoryIsNamed(t *testing.T) {
 	t.Parallel()
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) {

@@ -15,51 +15,51 @@ import (
 
 // watchWrites watches what one of a sweep's first trials writes in its project, from now on.
 func (at *attempt) watchWrites(dir string) {
-	if at.start.Ref.Index < firstTrials && at.task.Trainer == "" && !at.isSecondary() {
-		at.watched = at.writesIn(dir).Begin(at.start.Ref.TrialKey, at.start.Params)
+	if at.start.Ref.Index < firstTrials && at.task.Trainer == "" && !at.isSecondaryNode() {
+		at.fileWatch = at.writeWatcherFor(dir).Begin(at.start.Ref.TrialKey, at.start.Params)
 	}
 }
 
-// writesIn returns the watcher of the sweep's trials in a directory.
-func (at *attempt) writesIn(dir string) *sharedfiles.Watcher {
+// writeWatcherFor returns the watcher of the sweep's trials in a directory.
+func (at *attempt) writeWatcherFor(dir string) *sharedfiles.Watcher {
 	a := at.agent
 	running := func() (keys []sweeps.TrialKey) {
-		for _, other := range a.held() {
-			where, _, _ := other.span()
-			if phase, _ := other.progress(); where == dir && phase <= phaseRunning {
+		for _, other := range a.heldAttempts() {
+			where, _, _ := other.runInterval()
+			if phase, _ := other.phaseAndOutcome(); where == dir && phase <= phaseRunning {
 				keys = append(keys, other.start.Ref.TrialKey)
 			}
 		}
 		return keys
 	}
-	return a.writes.Of(runKey{sweep: at.start.Ref.Sweep, dir: dir}, func() *sharedfiles.Watcher {
+	return a.writeWatchers.Of(runKey{sweep: at.start.Ref.Sweep, dir: dir}, func() *sharedfiles.Watcher {
 		return sharedfiles.New(sharedfiles.Config{Dir: dir, Root: at.projectRoot(dir), Outputs: at.task.Outputs, Running: running})
 	})
 }
 
-// sharedFiles says which files the attempt shares with other trials, and how to keep the trials apart.
-func (at *attempt) sharedFiles(out sweeps.Outcome, function *functionSummary) (hint sweeps.Hint) {
-	run := at.runInfo()
+// sharedFilesHint says which files the attempt shares with other trials, and how to keep the trials apart.
+func (at *attempt) sharedFilesHint(out sweeps.Outcome, function *functionSummary) (hint sweeps.Hint) {
+	run := at.currentProvenance()
 	if run == nil {
 		return hint
 	}
 	if function != nil {
-		at.watched.Wrote(slices.Concat(function.Reread, function.Resumed))
-		at.watched.RecordOverwrites(function.Overwritten)
+		at.fileWatch.Wrote(slices.Concat(function.Reread, function.Resumed))
+		at.fileWatch.RecordOverwrites(function.Overwritten)
 	}
-	c := at.watched.Collision(out.OK())
+	c := at.fileWatch.Collision(out.OK())
 	if c == nil {
 		return hint
 	}
 	if function != nil {
-		return at.sharedByFunction(function, c, run.Dir)
+		return at.functionSharedFilesHint(function, c, run.Dir)
 	}
-	return describeCollision(c, run.Dir, at.ownCopy(run.Dir, c.Files))
+	return describeCollision(c, run.Dir, at.privateCopyRemedy(run.Dir, c.Files))
 }
 
-// sharedByFunction is sharedFiles for a Python function. As in Optuna, trials that run one after another may use the same scratch file.
-func (at *attempt) sharedByFunction(f *functionSummary, c *sharedfiles.Collision, dir string) (hint sweeps.Hint) {
-	overlapped := len(at.beside(dir)) > 0 || c.Concurrent
+// functionSharedFilesHint is sharedFilesHint for a Python function. As in Optuna, trials that run one after another may use the same scratch file.
+func (at *attempt) functionSharedFilesHint(f *functionSummary, c *sharedfiles.Collision, dir string) (hint sweeps.Hint) {
+	overlapped := len(at.concurrentTrialParams(dir)) > 0 || c.Concurrent
 	resumed := slices.ContainsFunc(c.Files, func(file string) bool { return slices.Contains(f.Resumed, file) })
 	if !overlapped && !resumed && !c.Read {
 		return hint
@@ -68,8 +68,8 @@ func (at *attempt) sharedByFunction(f *functionSummary, c *sharedfiles.Collision
 	return describeCollision(c, dir, fmt.Sprintf("save it as swath.path(%q), which is separate for each trial", filepath.Base(c.Files[0])))
 }
 
-// ownCopy returns the hint that gives each trial its own copy of some files.
-func (at *attempt) ownCopy(dir string, files []string) string {
+// privateCopyRemedy returns the hint that gives each trial its own copy of some files.
+func (at *attempt) privateCopyRemedy(dir string, files []string) string {
 	options := map[string]string{}
 	for _, o := range code.Values(dir, at.task).Program.Declared() {
 		options[o.Parameter] = strings.Trim(o.Default, `"'`)
@@ -77,7 +77,7 @@ func (at *attempt) ownCopy(dir string, files []string) string {
 	for _, leaf := range at.start.Params.Leaves() {
 		options[leaf.Path], _ = leaf.Value.(string)
 	}
-	return at.writesIn(dir).Remedy(files, options)
+	return at.writeWatcherFor(dir).Remedy(files, options)
 }
 
 func describeCollision(c *sharedfiles.Collision, dir, remedy string) sweeps.Hint {
@@ -98,38 +98,38 @@ func describeCollision(c *sharedfiles.Collision, dir, remedy string) sweeps.Hint
 	return sweeps.Hintf(sweeps.WarnShared, "%s; hint: %s", fmt.Sprintf(text, files), remedy)
 }
 
-// inUse matches the message of a program that needs something that another process has.
-var inUse = lazyregexp.New(`(?i)\block(?:ed|ing|s|file)?\b|temporarily unavailable|already (?:in use|running|open)|resource busy`)
+// resourceBusyError matches the message of a program that needs something that another process has.
+var resourceBusyError = lazyregexp.New(`(?i)\block(?:ed|ing|s|file)?\b|temporarily unavailable|already (?:in use|running|open)|resource busy`)
 
-// existingPath matches the error of a script that insists on creating its directory.
-var existingPath = lazyregexp.New(`(?:FileExistsError.*|cannot create directory) ['"‘]([^'"’]+)['"’](?:$|: File exists)`)
+// pathExistsError matches the error of a script that insists on creating its directory.
+var pathExistsError = lazyregexp.New(`(?:FileExistsError.*|cannot create directory) ['"‘]([^'"’]+)['"’](?:$|: File exists)`)
 
-// collided says that an attempt failed because another trial has what it needs. It is empty if that is not the cause.
-func (at *attempt) collided(out sweeps.Outcome) (hint sweeps.Hint) {
-	run := at.runInfo()
-	if m := existingPath().FindStringSubmatch(out.Message); m != nil && run != nil && at.task.SavedFunction() == "" {
-		if name, remedy := at.writesIn(run.Dir).FreshPath(m[1]); remedy != "" {
+// collisionHint says that an attempt failed because another trial has what it needs. It is empty if that is not the cause.
+func (at *attempt) collisionHint(out sweeps.Outcome) (hint sweeps.Hint) {
+	run := at.currentProvenance()
+	if m := pathExistsError().FindStringSubmatch(out.Message); m != nil && run != nil && at.task.SavedFunction() == "" {
+		if name, remedy := at.writeWatcherFor(run.Dir).FreshPath(m[1]); remedy != "" {
 			return sweeps.Hintf(sweeps.WarnCollision, "the script cannot create %s, because another trial or an earlier run has; hint: %s", name, remedy)
 		}
 	}
-	if run == nil || !inUse().MatchString(out.Message) || at.beside(run.Dir) == nil {
+	if run == nil || !resourceBusyError().MatchString(out.Message) || at.concurrentTrialParams(run.Dir) == nil {
 		return hint
 	}
 	return sweeps.Hintf(sweeps.WarnCollision, "concurrent trials seem to interfere with each other: %s; "+
 		"hint: to run one trial at a time, add to the sweep file: max_concurrent_trials: 1; hint: or let each trial use its own directory, such as ${artifacts}", out.Message)
 }
 
-// savedModel returns advice if a trial has written a model into the project, for the first attempt that asks.
-func (at *attempt) savedModel() string {
-	if advice := at.watched.SavedModel(); advice != "" && at.task.SavedFunction() == "" {
+// savedModelAdvice returns advice if a trial has written a model into the project, for the first attempt that asks.
+func (at *attempt) savedModelAdvice() string {
+	if advice := at.fileWatch.SavedModel(); advice != "" && at.task.SavedFunction() == "" {
 		return advice
 	}
 	return ""
 }
 
-// unsearched warns if swath may have missed files that the trial wrote. With outputs, the user has said where they are.
-func (at *attempt) unsearched() (hint sweeps.Hint) {
-	if dir := at.watched.Unsearched(); dir != "" && len(at.task.Outputs) == 0 && at.task.SavedFunction() == "" {
+// incompleteSearchHint warns if swath may have missed files that the trial wrote. With outputs, the user has said where they are.
+func (at *attempt) incompleteSearchHint() (hint sweeps.Hint) {
+	if dir := at.fileWatch.Unsearched(); dir != "" && len(at.task.Outputs) == 0 && at.task.SavedFunction() == "" {
 		hint = sweeps.Hintf(sweeps.WarnUnsearched, "the project is too large to search completely, so swath may miss shared models, result files and logs, as in %s; "+
 			"hint: if the script writes files, list them under `outputs`", dir)
 	}

@@ -27,15 +27,15 @@ import (
 // A snapshot has the program as it was at submission. If this machine has the project too, the snapshot shows its other files and the
 // directories around it, so that the program finds its data as it does there.
 
-// original returns this machine's directory that corresponds to the root of the sweep's snapshot; empty for none.
-func (at *attempt) original() string {
+// localProjectRoot returns this machine's directory that corresponds to the root of the sweep's snapshot; empty for none.
+func (at *attempt) localProjectRoot() string {
 	dir, c := at.task.WorkDir, at.task.Code
-	if cfg := at.agent.cfg; dir == "" || !isDir(dir) {
+	if cfg := at.agent.cfg; dir == "" || !canEnterDir(dir) {
 		dir = cfg.WorkDir
 		if !cfg.WorkDirChosen && !hasProgram(dir, at.task) {
 			return "" // the worker was only started there
 		}
-		if below := filepath.Join(dir, c.Dir); originalOf(dir, c) == "" && isDir(below) {
+		if below := filepath.Join(dir, c.Dir); snapshotRootOf(dir, c) == "" && canEnterDir(below) {
 			dir = below
 		}
 	}
@@ -43,21 +43,21 @@ func (at *attempt) original() string {
 	if err != nil {
 		return ""
 	}
-	return cmp.Or(originalOf(resolved, c), originalOf(dir, c))
+	return cmp.Or(snapshotRootOf(resolved, c), snapshotRootOf(dir, c))
 }
 
-// fetchSnapshot is fetch for the sweep's code. It also returns the directories in which a recursive search misses files.
-func (dc *dirCache) fetchSnapshot(at *attempt, original string, places []place) (dir string, partial []string, err error) {
+// fetchSnapshot is fetchWorkDir for the sweep's code. It also returns the directories in which a recursive search misses files.
+func (dc *dirCache) fetchSnapshot(at *attempt, original string, places []dataLocation) (dir string, partial []string, err error) {
 	c := at.task.Code
 	m := dc.mirrors.Of([2]string{original, c.Dir}, func() mirror.Mirror { return mirrorOf(original, c.Dir) })
-	if dir, err = dc.fetch(at, c, m, places); err != nil || original == "" {
+	if dir, err = dc.fetchWorkDir(at, c, m, places); err != nil || original == "" {
 		return dir, nil, err
 	}
 	// An earlier sweep may have made the snapshot, and the data may have changed since.
 	key := runKey{sweep: at.start.Ref.Sweep, dir: dir}
 	m.To = strings.TrimSuffix(dir, filepath.FromSlash(m.Work))
-	if partial, err = dc.completed.Of(key, func() func() ([]string, error) { return sync.OnceValues(m.Build) })(); err != nil {
-		dc.completed.Forget(key)
+	if partial, err = dc.completedSnapshots.Of(key, func() func() ([]string, error) { return sync.OnceValues(m.Build) })(); err != nil {
+		dc.completedSnapshots.Forget(key)
 		return "", nil, fmt.Errorf("worker %s cannot link the files of %s into the code snapshot: %w", at.agent.cfg.Name, original, err)
 	}
 	return dir, partial, nil
@@ -95,7 +95,7 @@ func (at *attempt) warnOfLinks(partial []string) {
 	if len(partial) == 0 {
 		return
 	}
-	text := at.agent.runs.in(at, at.program.dir).Text() + fmt.Sprintf("%q", at.task.Command) + string(at.start.Params.JSON())
+	text := at.agent.provenances.programIn(at, at.program.dir).Text() + fmt.Sprintf("%q", at.task.Command) + string(at.start.Params.JSON())
 	for _, dir := range partial {
 		name := path.Base(dir)
 		if isNamed := regexp.MustCompile(`["'/=]` + regexp.QuoteMeta(name) + `/?["']`).MatchString(text); isNamed && recursiveSearch().MatchString(text) {
@@ -105,9 +105,9 @@ func (at *attempt) warnOfLinks(partial []string) {
 	}
 }
 
-// fetch returns a directory in which the program of an attempt can run: a copy of the program's directory, with links to the data at
+// fetchWorkDir returns a directory in which the program of an attempt can run: a copy of the program's directory, with links to the data at
 // the places. The copy is fetched if necessary. Without a copy the directory has the links only.
-func (dc *dirCache) fetch(at *attempt, c sweeps.Code, m mirror.Mirror, places []place) (dir string, err error) {
+func (dc *dirCache) fetchWorkDir(at *attempt, c sweeps.Code, m mirror.Mirror, places []dataLocation) (dir string, err error) {
 	hasBadDigest := c.Digest != "" && !bundle.IsDigest(c.Digest)
 	if hasBadDigest || !filepath.IsLocal(filepath.FromSlash(path.Clean(c.Dir))) {
 		return "", fmt.Errorf("%w: the code snapshot has an invalid digest %.80q or path %.80q", sweeps.ErrInvalid, c.Digest, c.Dir)
@@ -117,25 +117,26 @@ func (dc *dirCache) fetch(at *attempt, c sweeps.Code, m mirror.Mirror, places []
 		name = c.Digest[:16]
 	}
 	a := at.agent
-	in := filepath.FromSlash(path.Join(above(m.Work, places), m.Work)) // the working directory in the tree
-	there := func(dir string) bool { return isDir(filepath.Join(dir, "tree")) && !isThinned(dir) }
+	workDir := filepath.FromSlash(path.Join(parentDirsForData(m.Work, places), m.Work)) // the working directory in the tree
+	isReady := func(dir string) bool { return canEnterDir(filepath.Join(dir, "tree")) && !isExpiredSnapshot(dir) }
 	archive := ""
-	if c.Pieces != "" && !there(filepath.Join(dc.dir, name)) {
-		archive, err = dc.bringData(at, sweeps.Data{Path: "of the code snapshot", File: bundle.Archive, Digest: c.Pieces}, "")
-		if at.prepares(""); err != nil {
+	if c.Pieces != "" && !isReady(filepath.Join(dc.dir, name)) {
+		archive, err = dc.ensureDataCopy(at, sweeps.Data{Path: "of the code snapshot", File: bundle.Archive, Digest: c.Pieces}, "")
+		if at.setWaitReason(""); err != nil {
 			return "", fmt.Errorf("worker %s cannot get a copy of the directory %s: %w", a.cfg.Name, at.task.WorkDir, err)
 		}
 	}
-	dir, _, err = dc.ensure(at, name, there, func() {}, func(ctx context.Context, dir string) error {
-		if err := moveThinnedAside(dir); err != nil {
+	dir, _, err = dc.ensure(at, name, isReady, func() {}, func(ctx context.Context, dir string) error {
+		if err := moveExpiredSnapshotAside(dir); err != nil {
 			return err
 		}
 		part, fresh := filepath.Join(dir, "packed.part"), filepath.Join(dir, "tree.part")
-		if err := errors.Join(renew(dir), os.MkdirAll(filepath.Join(fresh, in), 0o755)); err != nil {
+		if err := errors.Join(recreateDir(dir), os.MkdirAll(filepath.Join(fresh, workDir), 0o755)); err != nil {
 			return err
 		}
-		m.To = filepath.Join(fresh, above(m.Work, places))
+		m.To = filepath.Join(fresh, parentDirsForData(m.Work, places))
 		if c.Digest != "" {
+			// Compatibility: needed for releases up to 72a3007f.
 			if archive == "" { // a released version sent it as a whole
 				if err := upload.Fetch(ctx, a.cfg.Transfer, c.Digest, part); err != nil {
 					return err
@@ -150,7 +151,7 @@ func (dc *dirCache) fetch(at *attempt, c sweeps.Code, m mirror.Mirror, places []
 			}
 			at.log.Info("using a cached code snapshot", "folder", at.task.WorkDir, "copy", dir, "bytes", c.Size)
 		}
-		if err := link(fresh, in, places); err != nil {
+		if err := linkData(fresh, workDir, places); err != nil {
 			return err
 		}
 		if m.From != "" {
@@ -164,47 +165,47 @@ func (dc *dirCache) fetch(at *attempt, c sweeps.Code, m mirror.Mirror, places []
 	if err != nil {
 		return "", fmt.Errorf("worker %s does not have the directory %s, and cannot get a copy of it: %w", a.cfg.Name, at.task.WorkDir, err)
 	}
-	return filepath.Join(dir, "tree", in), nil
+	return filepath.Join(dir, "tree", workDir), nil
 }
 
-// originalOf returns the directory that a copy was made of: the working directory, or the repository that it is in. It is empty if this
+// snapshotRootOf returns the directory that a copy was made of: the working directory, or the repository that it is in. It is empty if this
 // machine does not have the directory.
-func originalOf(workDir string, c sweeps.Code) string {
+func snapshotRootOf(workDir string, c sweeps.Code) string {
 	in := filepath.FromSlash(path.Clean(c.Dir))
 	root, is := workDir, true
 	if in != "." {
 		root, is = strings.CutSuffix(workDir, string(filepath.Separator)+in)
 	}
-	if c.Digest == "" || !is || !isDir(root) {
+	if c.Digest == "" || !is || !canEnterDir(root) {
 		return ""
 	}
 	return root
 }
 
-// above returns the directories that a copy of a program's directory has to be in, so that the places above it are in the tree, too.
-func above(dir string, places []place) string {
-	most := ""
+// parentDirsForData returns the directories that a copy of a program's directory has to be in, so that the places above it are in the tree, too.
+func parentDirsForData(dir string, places []dataLocation) string {
+	deepest := ""
 	for _, p := range places {
 		up := ""
 		for rest := path.Join(dir, p.path); strings.HasPrefix(rest, "../"); rest = rest[3:] {
 			up = path.Join(up, "up")
 		}
-		if len(up) > len(most) {
-			most = up
+		if len(up) > len(deepest) {
+			deepest = up
 		}
 	}
-	return most
+	return deepest
 }
 
-// link makes links to data in a tree, whose directory in is the working directory.
-func link(tree, in string, places []place) error {
+// linkData makes links to data in a tree, whose directory in is the working directory.
+func linkData(tree, workDir string, places []dataLocation) error {
 	root, err := os.OpenRoot(tree)
 	if err != nil {
 		return err
 	}
 	for _, p := range places {
-		name := filepath.Join(in, filepath.FromSlash(p.path))
-		err = errors.Join(err, root.MkdirAll(filepath.Dir(name), 0o755), fileio.RemoveTreeIn(root, name), fileio.SymlinkIn(root, p.at, name))
+		name := filepath.Join(workDir, filepath.FromSlash(p.path))
+		err = errors.Join(err, root.MkdirAll(filepath.Dir(name), 0o755), fileio.RemoveTreeIn(root, name), fileio.SymlinkIn(root, p.localPath, name))
 	}
 	return errors.Join(err, root.Close())
 }

@@ -11,26 +11,26 @@ import (
 	"swath/worker/usage"
 )
 
-// measured is what attempts have used of the machine, and no coordinator was told yet. While none is connected, it grows
+// usageQueue is what attempts have used of the machine, and no coordinator was told yet. While none is connected, it grows
 // slowly: package usage makes fewer points the older a trial is.
-type measured struct {
-	changed chan struct{} // of capacity 1: there is something to send
+type usageQueue struct {
+	wakeSender chan struct{} // of capacity 1: there is something to send
 
 	mu   sync.Mutex
 	list []wire.Usage
 }
 
-func (m *measured) put(list []wire.Usage) {
+func (m *usageQueue) put(list []wire.Usage) {
 	if len(list) == 0 {
 		return
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.list = append(m.list, list...)
-	nudge(m.changed)
+	wake(m.wakeSender)
 }
 
-func (m *measured) take() []wire.Usage {
+func (m *usageQueue) take() []wire.Usage {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	list := m.list
@@ -43,30 +43,30 @@ func (a *Agent) watchUsage() {
 	var meter usage.Meter
 	for pause := time.Duration(0); ; {
 		select {
-		case <-a.closing:
+		case <-a.shutdownDone:
 			return
 		case <-time.After(max(a.timeouts.usage, pause)):
 		}
 		var due []usage.Points
-		due, pause = meter.Look(time.Now(), a.measurable())
+		due, pause = meter.Look(time.Now(), a.trialsToMeasure())
 		var list []wire.Usage
 		for _, u := range due {
 			list = append(list, wire.Usage{Ref: u.Ref, Points: u.Points})
 		}
-		a.measured.put(list)
+		a.unsentUsage.put(list)
 	}
 }
 
-// measurable are the attempts that run. Of an attempt on several machines only the first is measured, as only its
+// trialsToMeasure are the attempts that run. Of an attempt on several machines only the first is measured, as only its
 // points are recorded.
-func (a *Agent) measurable() (list []usage.Trial) {
-	reading, read := a.gpus.latest()
+func (a *Agent) trialsToMeasure() (list []usage.Trial) {
+	reading, read := a.gpus.latestReading()
 	trials := a.trialsOnGPUs()
-	for _, at := range a.held() {
+	for _, at := range a.heldAttempts() {
 		at.mu.Lock()
 		proc, runs := at.proc, at.phase == phaseRunning
 		at.mu.Unlock()
-		if !runs || at.isSecondary() {
+		if !runs || at.isSecondaryNode() {
 			continue
 		}
 		t := usage.Trial{Ref: at.start.Ref, PID: proc.Pid(), Began: proc.Started()}

@@ -39,7 +39,7 @@ esac
 	on, off := given(g.trial(0), sweeps.GPUShare{GPU: "GPU-a", Part: halfGPU}), g.trial(1)
 	c.start(on)
 	c.until("the trial with a GPU to run", func() bool { return c.started[on.Ref] > 0 })
-	at := r.find(on.Ref)
+	at := r.findAttempt(on.Ref)
 	at.mu.Lock()
 	pid := at.proc.Pid()
 	at.mu.Unlock()

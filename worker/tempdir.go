@@ -55,7 +55,7 @@ func (at *attempt) makeTempDir(workDir string) []string {
 	}
 	at.linkStagedFiles(workDir)
 	dir := at.tempDir
-	if link := shortLink(dir); link != "" && os.Symlink(dir, link) == nil {
+	if link := shortLinkPath(dir); link != "" && os.Symlink(dir, link) == nil {
 		dir = link
 	}
 	env := []string{"TMPDIR=" + dir}
@@ -88,17 +88,17 @@ func (at *attempt) linkStagedFiles(workDir string) {
 	if !mentions {
 		return
 	}
-	const most = 1000
+	const maxLinks = 1000
 	entries, _ := os.ReadDir(parent) // the script reports what it misses
-	for _, e := range entries[:min(len(entries), most)] {
+	for _, e := range entries[:min(len(entries), maxLinks)] {
 		if !strings.HasPrefix(e.Name(), warm.TempPrefix) {
 			_ = os.Symlink(filepath.Join(parent, e.Name()), filepath.Join(at.tempDir, e.Name())) // likewise
 		}
 	}
 }
 
-// shortLink returns the path of the link to a temporary directory whose own path is too long, or "".
-func shortLink(dir string) string {
+// shortLinkPath returns the path of the link to a temporary directory whose own path is too long, or "".
+func shortLinkPath(dir string) string {
 	if len(dir) <= maxTempDir {
 		return ""
 	}
@@ -110,7 +110,7 @@ func removeTempDir(dir string) error {
 	if !strings.HasPrefix(filepath.Base(dir), warm.TempPrefix) {
 		return nil // none, or a damaged record
 	}
-	if link := shortLink(dir); link != "" {
+	if link := shortLinkPath(dir); link != "" {
 		_ = os.Remove(link) // it may never have been created
 	}
 	return fileio.RemoveTree(dir)

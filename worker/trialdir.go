@@ -27,24 +27,24 @@ import (
 // borrowedFile is in an attempt's directory, and has the name of the checkpoint directory that the attempt borrows.
 const borrowedFile = "borrowed"
 
-// borrowed returns the name of the checkpoint directory that the attempt in a directory borrows; empty for none.
-func borrowed(attemptDir string) string {
+// borrowedDirName returns the name of the checkpoint directory that the attempt in a directory borrows; empty for none.
+func borrowedDirName(attemptDir string) string {
 	name, _ := os.ReadFile(filepath.Join(attemptDir, borrowedFile)) // most attempts borrow nothing
 	return string(name)
 }
 
-// trials returns the parent of the checkpoint directories. The agents of a machine share it.
-func (h *home) trials() string { return filepath.Join(h.root, "worker", "trials") }
+// trialsDir returns the parent of the checkpoint directories. The agents of a machine share it.
+func (h *home) trialsDir() string { return filepath.Join(h.root, "worker", "trials") }
 
-// attemptsOf returns the names of the attempt directories of a trial, of all agents that share the home.
-func (h *home) attemptsOf(trial string) (dirs []string) {
+// attemptDirsOf returns the names of the attempt directories of a trial, of all agents that share the home.
+func (h *home) attemptDirsOf(trial string) (dirs []string) {
 	parent := filepath.Dir(h.dir)
 	agents, _ := os.ReadDir(parent) // what cannot be read cannot be written either
 	for _, agent := range agents {
 		attempts := filepath.Join(parent, agent.Name(), "attempts")
 		entries, _ := os.ReadDir(attempts)
 		for _, e := range entries {
-			if dir := filepath.Join(attempts, e.Name()); strings.HasPrefix(e.Name(), trial+"-") || borrowed(dir) == trial {
+			if dir := filepath.Join(attempts, e.Name()); strings.HasPrefix(e.Name(), trial+"-") || borrowedDirName(dir) == trial {
 				dirs = append(dirs, dir)
 			}
 		}
@@ -54,28 +54,28 @@ func (h *home) attemptsOf(trial string) (dirs []string) {
 
 // salvageAbandonedTrials frees the paths of the checkpoint directories that no attempt owns.
 func (a *Agent) salvageAbandonedTrials() {
-	entries, _ := os.ReadDir(a.home.trials()) // it is missing before the first attempt
+	entries, _ := os.ReadDir(a.home.trialsDir()) // it is missing before the first attempt
 	for _, e := range entries {
-		if len(a.home.attemptsOf(e.Name())) == 0 {
-			_ = a.salvageTrialDir(filepath.Join(a.home.trials(), e.Name())) // the next agent tries again
+		if len(a.home.attemptDirsOf(e.Name())) == 0 {
+			_ = a.salvageTrialDir(filepath.Join(a.home.trialsDir(), e.Name())) // the next agent tries again
 		}
 	}
 }
 
 // salvageTrialDir frees the path of an abandoned checkpoint directory, whose attempt is not known.
 func (a *Agent) salvageTrialDir(dir string) error {
-	return a.salvage(dir, filepath.Base(dir)+"-0")
+	return a.salvageCheckpointDir(dir, filepath.Base(dir)+"-0")
 }
 
 // claimCheckpointDir gives the attempt an empty checkpoint directory: the trial's, unless another attempt still has it. That attempt
 // may be running on another machine that shares the home. The attempt's own directory must exist.
 func (at *attempt) claimCheckpointDir() error {
 	at.uploads.Discard() // an attempt is prepared again if its script is edited while it waits
-	dir, err := filepath.Abs(filepath.Join(at.agent.home.trials(), trialName(at.start.Ref.TrialKey)))
+	dir, err := filepath.Abs(filepath.Join(at.agent.home.trialsDir(), trialName(at.start.Ref.TrialKey)))
 	if err != nil {
 		return err
 	}
-	if !at.isSecondary() && at.createTrialDir(dir) {
+	if !at.isSecondaryNode() && at.createTrialDir(dir) {
 		at.uploads.CheckpointDir = dir
 		return nil
 	}
@@ -89,15 +89,15 @@ func (at *attempt) claimCheckpointDir() error {
 // createTrialDir creates the trial's checkpoint directory, and reports whether it could. The previous attempt is cleared at about the
 // time at which this one arrives, so createTrialDir waits for that.
 func (at *attempt) createTrialDir(dir string) (created bool) {
-	at.await(at.agent.timeouts.handOver, func() (done bool) {
-		created, done = at.tryTrialDir(dir)
+	at.pollUntil(at.agent.timeouts.handOver, func() (done bool) {
+		created, done = at.tryCreateTrialDir(dir)
 		return done
 	})
 	return created
 }
 
-// tryTrialDir is one try of createTrialDir. done is false if another attempt has the directory.
-func (at *attempt) tryTrialDir(dir string) (created, done bool) {
+// tryCreateTrialDir is one try of createTrialDir. done is false if another attempt has the directory.
+func (at *attempt) tryCreateTrialDir(dir string) (created, done bool) {
 	err := os.Mkdir(dir, 0o755)
 	if errors.Is(err, fs.ErrNotExist) && os.MkdirAll(filepath.Dir(dir), 0o755) == nil {
 		err = os.Mkdir(dir, 0o755)
@@ -112,18 +112,18 @@ func (at *attempt) tryTrialDir(dir string) (created, done bool) {
 }
 
 func (at *attempt) isOnlyAttemptOf(trial string) bool {
-	return !slices.ContainsFunc(at.agent.home.attemptsOf(trial), func(other string) bool { return other != at.dir })
+	return !slices.ContainsFunc(at.agent.home.attemptDirsOf(trial), func(other string) bool { return other != at.dir })
 }
 
-// await polls a condition, and reports whether it held before the time was up or the attempt was halted.
-func (at *attempt) await(patience time.Duration, holds func() bool) bool {
+// pollUntil polls a condition, and reports whether it held before the time was up or the attempt was halted.
+func (at *attempt) pollUntil(timeout time.Duration, condition func() bool) bool {
 	const poll = 10 * time.Millisecond
-	for deadline := time.Now().Add(patience); !holds(); {
+	for deadline := time.Now().Add(timeout); !condition(); {
 		if time.Now().After(deadline) {
 			return false
 		}
 		select {
-		case <-at.halted.Done():
+		case <-at.haltCtx.Done():
 			return false
 		case <-time.After(poll):
 		}
@@ -131,9 +131,9 @@ func (at *attempt) await(patience time.Duration, holds func() bool) bool {
 	return true
 }
 
-// relocate moves the restored checkpoint to the directory that it was saved in, if that is a free trial directory of this machine.
-func (at *attempt) relocate(saved string) error {
-	trials, err := filepath.Abs(at.agent.home.trials())
+// relocateCheckpointDir moves the restored checkpoint to the directory that it was saved in, if that is a free trial directory of this machine.
+func (at *attempt) relocateCheckpointDir(saved string) error {
+	trials, err := filepath.Abs(at.agent.home.trialsDir())
 	name := filepath.Base(saved)
 	// The attempt has already tried its own trial's directory.
 	if err != nil || saved != filepath.Join(trials, name) || name == trialName(at.start.Ref.TrialKey) {
@@ -142,20 +142,20 @@ func (at *attempt) relocate(saved string) error {
 	if _, ok := upload.ParseAttemptName(name + "-0"); !ok {
 		return nil
 	}
-	patience := at.agent.timeouts.handOver
+	timeout := at.agent.timeouts.handOver
 	if at.task.Adjusted { // the member of the population whose checkpoint was copied is usually training there
-		patience = 0
+		timeout = 0
 	}
 	// A free path is not enough: after a crash, the next agent would release it again for an attempt whose record still exists.
-	if !at.await(patience, func() bool { return at.isOnlyAttemptOf(name) }) {
+	if !at.pollUntil(timeout, func() bool { return at.isOnlyAttemptOf(name) }) {
 		return nil
 	}
 	marker := filepath.Join(at.dir, borrowedFile)
-	at.pooled = nil // the next attempt must not find the marker
+	at.pooledDir = nil // the next attempt must not find the marker
 	if err := os.WriteFile(marker, []byte(name), 0o644); err != nil {
 		return err
 	}
-	if created, _ := at.tryTrialDir(saved); !created {
+	if created, _ := at.tryCreateTrialDir(saved); !created {
 		return os.Remove(marker)
 	}
 	// Renaming onto the empty directory is not portable, and removing it first would give up the claim.

@@ -222,7 +222,7 @@ func TestWorkerExitsWhileTheCoordinatorIsAway(t *testing.T) {
 	c.start(m)
 	c.until("the checkpoint", func() bool { return c.logs[m.Ref][wire.Stdout] != "" })
 	r.stop()
-	awaitContent(t, filepath.Join(r.home.trials(), "s1-0", "1"), "1\n")
+	awaitContent(t, filepath.Join(r.home.trialsDir(), "s1-0", "1"), "1\n")
 }
 
 // unreachable is a depot whose uploads fail before a byte is sent.

@@ -22,8 +22,8 @@ import (
 // after that directory is claimed, and removed before it is released or salvaged. So its path, which frameworks store in checkpoints, is
 // as stable as that of the checkpoint directory.
 
-// viewOf returns the directory for the view that belongs to a checkpoint directory.
-func (h *home) viewOf(checkpointDir string) string {
+// viewDirOf returns the directory for the view that belongs to a checkpoint directory.
+func (h *home) viewDirOf(checkpointDir string) string {
 	name, parent := filepath.Base(checkpointDir), filepath.Dir(checkpointDir)
 	if checkpointDir == exec.PrivateCheckpointDir(parent) {
 		name = filepath.Base(parent) + "." + filepath.Base(h.dir)
@@ -31,8 +31,8 @@ func (h *home) viewOf(checkpointDir string) string {
 	return filepath.Join(h.root, "worker", "views", name)
 }
 
-// refugeIn returns the directory for the new files of a view that its project cannot take. They become artifacts.
-func refugeIn(attemptDir string) string {
+// fallbackDirIn returns the directory for the new files of a view that its project cannot take. They become artifacts.
+func fallbackDirIn(attemptDir string) string {
 	return filepath.Join(exec.ArtifactDir(attemptDir), "project")
 }
 
@@ -41,16 +41,16 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	if !at.task.NeedsView() {
 		return cmd, nil
 	}
-	at.pooled = nil // the view may leave files anywhere in the attempt's directories
+	at.pooledDir = nil // the view may leave files anywhere in the attempt's directories
 	store := at.uploads.CheckpointDir
-	project := view.Project{Dir: cmd.Dir, Root: at.projectRoot(cmd.Dir), Files: at.agent.runs.in(at, cmd.Dir).Files(), Outputs: at.task.Outputs}
+	project := view.Project{Dir: cmd.Dir, Root: at.projectRoot(cmd.Dir), Files: at.agent.provenances.programIn(at, cmd.Dir).Files(), Outputs: at.task.Outputs}
 	for _, f := range at.delivery.Files {
 		if f.InPlace {
 			f.Keys = slices.DeleteFunc(slices.Clone(f.Keys), at.values.Program.HasOption)
 			project.Edited = append(project.Edited, f)
 		}
 	}
-	v, err := view.Create(at.agent.home.viewOf(store), project, store, fmt.Sprintf("%s-%d", safeName(at.task.Sweep), at.start.Ref.Index))
+	v, err := view.Create(at.agent.home.viewDirOf(store), project, store, fmt.Sprintf("%s-%d", safeName(at.task.Sweep), at.start.Ref.Index))
 	if errors.Is(err, sweeps.ErrInvalid) {
 		return cmd, fmt.Errorf("%w: %w", exec.ErrSpec, err)
 	}
@@ -59,7 +59,7 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	}
 	at.view, at.uploads.Refresh = v, v.Sync
 	at.warnOfLinks(v.Partial)
-	cmd.Argv, cmd.Env = at.withOwnSettings(cmd.Argv, cmd.Dir), at.withOwnSettings(cmd.Env, cmd.Dir)
+	cmd.Argv, cmd.Env = at.withViewConfigPaths(cmd.Argv, cmd.Dir), at.withViewConfigPaths(cmd.Env, cmd.Dir)
 	cmd.Path, cmd.Dir, cmd.Argv = v.Source(cmd.Path), v.Dir(), slices.Clone(cmd.Argv)
 	for i, word := range cmd.Argv {
 		cmd.Argv[i] = v.Source(word)
@@ -68,8 +68,8 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	return cmd, nil
 }
 
-// withOwnSettings replaces the absolute paths of the user's config files, here or where the sweep was submitted, with those in the view.
-func (at *attempt) withOwnSettings(words []string, dir string) []string {
+// withViewConfigPaths replaces the absolute paths of the user's config files, here or where the sweep was submitted, with those in the view.
+func (at *attempt) withViewConfigPaths(words []string, dir string) []string {
 	resolved, _ := filepath.EvalSymlinks(dir) // the view has been made of it
 	for _, file := range at.task.Settings {
 		for _, base := range []string{cmp.Or(at.task.WorkDir, dir), dir, cmp.Or(resolved, dir)} {
@@ -98,7 +98,7 @@ func (at *attempt) projectRoot(dir string) string {
 	if !at.agent.cache.contains(dir) {
 		return code.RepositoryOf(dir)
 	}
-	if root := originalOf(dir, at.task.Code); root != "" {
+	if root := snapshotRootOf(dir, at.task.Code); root != "" {
 		return root
 	}
 	return dir
@@ -109,7 +109,7 @@ func (at *attempt) adoptView() {
 	if !at.task.NeedsView() {
 		return
 	}
-	if v, err := view.Open(at.agent.home.viewOf(at.uploads.CheckpointDir)); err != nil {
+	if v, err := view.Open(at.agent.home.viewDirOf(at.uploads.CheckpointDir)); err != nil {
 		at.log.Warn("cannot read the attempt's view of the project, so its outputs are not stored", "err", err)
 	} else if v != nil {
 		at.view, at.uploads.Refresh = v, v.Sync
@@ -118,16 +118,16 @@ func (at *attempt) adoptView() {
 
 // closeView stores the outputs of an attempt whose script has ended, and warns if they were not private.
 func (at *attempt) closeView(out sweeps.Outcome) {
-	if file, keys := at.view.Unread(); file != "" && !at.isSecondary() {
+	if file, keys := at.view.Unread(); file != "" && !at.isSecondaryNode() {
 		at.program.warn(sweeps.WarnUnread, "the script did not read its copy of %s, so it did not get %s; "+
 			"hint: list the file that it reads under `settings`, and let it use a relative path, not an absolute one or that of an installed package",
 			file, strings.Join(keys, ", "))
 	}
 	listed := strings.Join(at.task.Outputs, ", ")
-	switch err := at.view.Close(refugeIn(at.dir)); {
+	switch err := at.view.Close(fallbackDirIn(at.dir)); {
 	case err != nil:
 		at.program.warn(sweeps.WarnOutput, "worker %s cannot store all files that the trial wrote, and keeps them in %s: %v",
-			at.agent.cfg.Name, filepath.Dir(at.agent.home.viewOf(at.uploads.CheckpointDir)), err)
+			at.agent.cfg.Name, filepath.Dir(at.agent.home.viewDirOf(at.uploads.CheckpointDir)), err)
 	case at.view.Leaked():
 		at.program.warn(sweeps.WarnNotPrivate, "a path of outputs (%s) changed in the project itself while the trial ran, so trials may share it; "+
 			"hint: make the script use a relative path, or pass it ${checkpoints}", listed)
@@ -139,13 +139,13 @@ func (at *attempt) closeView(out sweeps.Outcome) {
 
 // removeView removes the view that belongs to a checkpoint directory, after the directory has got its outputs.
 func (a *Agent) removeView(checkpointDir, refuge string) {
-	if err := view.Remove(a.home.viewOf(checkpointDir), refuge); err != nil {
+	if err := view.Remove(a.home.viewDirOf(checkpointDir), refuge); err != nil {
 		a.log.Error("cannot remove a trial's view of the project", "err", err)
 	}
 }
 
-// salvage frees the path of a checkpoint directory whose attempt cannot be taken over, and keeps what its script may have saved.
-func (a *Agent) salvage(checkpointDir, attemptName string) error {
-	a.removeView(checkpointDir, refugeIn(checkpointDir))
+// salvageCheckpointDir frees the path of a checkpoint directory whose attempt cannot be taken over, and keeps what its script may have saved.
+func (a *Agent) salvageCheckpointDir(checkpointDir, attemptName string) error {
+	a.removeView(checkpointDir, fallbackDirIn(checkpointDir))
 	return a.uploads.Salvage(checkpointDir, attemptName)
 }

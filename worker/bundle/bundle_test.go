@@ -215,7 +215,7 @@ func TestUnpackNeverWritesThroughALink(t *testing.T) {
 }
 
 // What comes over the network must not write elsewhere.
-func TestUnpackStaysInItsFolder(t *testing.T) {
+func TestUnpackStaysInItsDirectory(t *testing.T) {
 	for _, h := range []tar.Header{
 		{Name: "checkpoint/../../evil", Typeflag: tar.TypeReg},
 		{Name: "/evil", Typeflag: tar.TypeReg},

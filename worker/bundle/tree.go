@@ -27,16 +27,16 @@ const Archive = "program.tar"
 // stay executable. A link within the directory stays a link. A link that leads out of the directory keeps its absolute target, such as a
 // directory of datasets that other machines may have, too.
 func PackTree(file, root string, names []string) (info Info, parts []chunk.Entry, err error) {
-	out, finish, err := create(file)
+	out, finish, err := createHashedFile(file)
 	if err != nil {
 		return info, nil, err
 	}
 	defer func() { info, err = finish(err) }()
 	buffered := bufio.NewWriterSize(out, 1<<20)
-	all, before := &counter{w: buffered}, int64(0)
+	all, before := &countingWriter{w: buffered}, int64(0)
 	w := tar.NewWriter(all)
 	for _, name := range names {
-		h, content, err := packNamed(root, name)
+		h, content, err := readTreeEntry(root, name)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // deleted but still known to git, or removed just now
 		}
@@ -55,9 +55,9 @@ func PackTree(file, root string, names []string) (info Info, parts []chunk.Entry
 	return info, append(parts, chunk.Entry{Size: all.n - before}), err
 }
 
-// packNamed reads a file or a link. The content is read as a whole first. So its length is right
+// readTreeEntry reads a file or a link. The content is read as a whole first. So its length is right
 // even if somebody writes to the file meanwhile.
-func packNamed(root, name string) (*tar.Header, []byte, error) {
+func readTreeEntry(root, name string) (*tar.Header, []byte, error) {
 	p := filepath.Join(root, filepath.FromSlash(name))
 	st, err := os.Lstat(p)
 	if err != nil {
@@ -109,7 +109,7 @@ func linkTarget(root, dir, to string) string {
 func UnpackTree(r io.Reader, dir string) error {
 	return unpack(r, dir, "the code directory", func(root *os.Root, t io.Reader, h *tar.Header) error {
 		if h.Typeflag != tar.TypeSymlink {
-			return unpackNamed(root, t, h, os.O_EXCL)
+			return unpackEntry(root, t, h, os.O_EXCL)
 		}
 		name := filepath.FromSlash(h.Name)
 		if path.IsAbs(h.Linkname) || filepath.IsAbs(h.Linkname) {

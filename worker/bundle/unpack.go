@@ -37,11 +37,12 @@ func Unpack(r io.Reader, dir, report string) error {
 		case h.Typeflag == tar.TypeSymlink:
 			links = append(links, tar.Header{Name: rel, Linkname: h.Linkname})
 			return nil
+			// Compatibility: needed for releases up to 6eb4e9f4.
 		case h.ModTime.Unix() > 0: // bundles of earlier versions have no times
 			times[filepath.FromSlash(strings.TrimSuffix(rel, "/"))] = h.ModTime
 		}
 		h.Name = rel
-		return unpackNamed(root, t, h, os.O_TRUNC)
+		return unpackEntry(root, t, h, os.O_TRUNC)
 	})
 	if err == nil && len(links) > 0 {
 		err = createLinks(dir, links)
@@ -93,8 +94,8 @@ func unpack(r io.Reader, dir, what string, do func(root *os.Root, t io.Reader, h
 	}
 }
 
-// unpackNamed makes a file or a directory. how says what happens to a file that is there.
-func unpackNamed(root *os.Root, r io.Reader, h *tar.Header, how int) error {
+// unpackEntry makes a file or a directory. openFlags decides what happens to a file that is there.
+func unpackEntry(root *os.Root, r io.Reader, h *tar.Header, openFlags int) error {
 	name := filepath.FromSlash(strings.TrimSuffix(h.Name, "/"))
 	if h.Typeflag == tar.TypeDir {
 		return root.MkdirAll(name, 0o755)
@@ -105,7 +106,7 @@ func unpackNamed(root *os.Root, r io.Reader, h *tar.Header, how int) error {
 	if err := root.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
-	f, err := root.OpenFile(name, os.O_CREATE|os.O_WRONLY|how, fs.FileMode(0o644|h.Mode&0o111))
+	f, err := root.OpenFile(name, os.O_CREATE|os.O_WRONLY|openFlags, fs.FileMode(0o644|h.Mode&0o111))
 	if err != nil {
 		return err
 	}

@@ -18,31 +18,31 @@ type Checkout struct {
 	sources *sweeps.SourceText
 	record  func() sweeps.SourceText // reads the directory as the submitter did
 
-	mu      sync.Mutex
-	files   []*watched
-	varying []*watched // those that have ever differed or been written, in order of appearance
-	code    throttle
-	data    throttle
+	mu           sync.Mutex
+	files        []*watchedFile
+	changedFiles []*watchedFile // those that have ever differed or been written, in order of appearance
+	codeScans    throttle
+	dataScans    throttle
 
-	judged, isOwn bool
-	mismatch      string // among the files that are compared only once
+	isOwnerKnown, isOwn bool
+	mismatch            string // among the files that are compared only once
 
-	texts      *sweeps.SourceText // of the changed files
-	recordings int
-	isRecorded bool // no content has changed since texts was made
-	completed  int  // attempts
+	texts             *sweeps.SourceText // of the changed files
+	recordings        int
+	isRecorded        bool // no content has changed since texts was made
+	completedAttempts int  // attempts
 }
 
-// watched is a file, or a path of data.
-type watched struct {
-	recorded      sweeps.SourceFile
+// watchedFile is a file, or a path of data.
+type watchedFile struct {
+	record        sweeps.SourceFile
 	stamp, digest string
 	writes        int // how often the stamp has changed
 	writers       int // the completed attempts during which it did
-	isVarying     bool
+	hasChanged    bool
 	isOutput      bool
 	listing       *chunk.Folder // of data, when it got its digest
-	grown         string
+	grownStamp    string
 }
 
 // NewCheckout returns the checkout of a task in a directory. If record is nil, the directory is a snapshot, and only its data can change.
@@ -52,11 +52,11 @@ func NewCheckout(dir string, task *sweeps.Task, record func() sweeps.SourceText)
 	}
 	c := &Checkout{dir: dir, sources: task.Sources, record: record}
 	for _, f := range task.Sources.Files {
-		w := &watched{recorded: f, digest: f.Digest}
+		w := &watchedFile{record: f, digest: f.Digest}
 		copied := slices.IndexFunc(task.Data, func(d sweeps.Data) bool { return d.Path == f.Path && d.Digest != "" })
 		switch {
 		case f.Role == sweeps.FileOfData && copied >= 0: // trials always get that copy
-			c.set(w, "", task.Data[copied].Stamp)
+			c.updateFile(w, "", task.Data[copied].Stamp)
 		case f.Role == sweeps.FileOfData, record != nil && (f.Role == sweeps.FileOfVersion || f.Role == sweeps.FileOfProject):
 			c.files = append(c.files, w)
 		}
@@ -86,59 +86,59 @@ func (t *throttle) run(scan func()) bool {
 	return true
 }
 
-func (c *Checkout) lookAtCode() {
-	look := func(files []*watched) {
+func (c *Checkout) scanCode() {
+	scan := func(files []*watchedFile) {
 		for _, w := range files {
-			if w.recorded.Role == sweeps.FileOfData || w.isOutput {
+			if w.record.Role == sweeps.FileOfData || w.isOutput {
 				continue
 			}
-			if info, stamp := stampOf(c.abs(w.recorded.Path)); stamp != w.stamp {
-				_, digest := contentOf(c.abs(w.recorded.Path), info)
+			if info, stamp := stampOf(c.abs(w.record.Path)); stamp != w.stamp {
+				_, digest := contentOf(c.abs(w.record.Path), info)
 				c.isRecorded = c.isRecorded && digest == w.digest
-				c.set(w, stamp, digest)
+				c.updateFile(w, stamp, digest)
 			}
 		}
 	}
-	if !c.code.run(func() { look(c.files) }) {
-		look(c.varying) // otherwise, a file that every trial writes would not be recognized
+	if !c.codeScans.run(func() { scan(c.files) }) {
+		scan(c.changedFiles) // otherwise, a file that every trial writes would not be recognized
 	}
 }
 
-// lookAtData takes files that appear while the sweep runs for the trials' caches.
-func (c *Checkout) lookAtData() {
+// scanData takes files that appear while the sweep runs for the trials' caches.
+func (c *Checkout) scanData() {
 	for _, w := range c.files {
-		if w.recorded.Role != sweeps.FileOfData || w.isOutput {
+		if w.record.Role != sweeps.FileOfData || w.isOutput {
 			continue
 		}
-		listing, err := chunk.Scan(c.abs(w.recorded.Path))
+		listing, err := chunk.Scan(c.abs(w.record.Path))
 		if err != nil {
-			continue // a trial may be writing there, and the next look tells
+			continue // a trial may be writing there, and the next scan tells
 		}
 		switch stamp := listing.Fingerprint(); {
 		case stamp == w.stamp:
 		case w.listing != nil && listing.Keeps(w.listing):
-			w.grown = stamp
-			c.vary(w)
+			w.grownStamp = stamp
+			c.markChanged(w)
 		default:
-			w.listing, w.grown = listing, ""
-			c.set(w, stamp, stamp)
+			w.listing, w.grownStamp = listing, ""
+			c.updateFile(w, stamp, stamp)
 		}
 	}
 }
 
-func (c *Checkout) set(w *watched, stamp, digest string) {
+func (c *Checkout) updateFile(w *watchedFile, stamp, digest string) {
 	if w.stamp != "" {
 		w.writes++
 	}
 	w.stamp, w.digest = stamp, digest
-	if w.writes > 0 || digest != w.recorded.Digest {
-		c.vary(w)
+	if w.writes > 0 || digest != w.record.Digest {
+		c.markChanged(w)
 	}
 }
 
-func (c *Checkout) vary(w *watched) {
-	if !w.isVarying {
-		w.isVarying, c.varying = true, append(c.varying, w)
+func (c *Checkout) markChanged(w *watchedFile) {
+	if !w.hasChanged {
+		w.hasChanged, c.changedFiles = true, append(c.changedFiles, w)
 	}
 }
 
@@ -150,29 +150,29 @@ func (c *Checkout) Mismatch() string {
 	if c.isOwn {
 		return ""
 	}
-	if c.lookAtCode(); !c.judged {
-		c.judged, c.isOwn = true, c.isSubmitters()
+	if c.scanCode(); !c.isOwnerKnown {
+		c.isOwnerKnown, c.isOwn = true, c.isSubmittersDir()
 		if c.isOwn {
 			return ""
 		}
-		c.mismatch = c.compareRest()
+		c.mismatch = c.compareOtherFiles()
 	}
-	for _, w := range c.varying {
-		if w.recorded.Role != sweeps.FileOfData && w.recorded.Digest != "" && w.digest != w.recorded.Digest {
-			return "differs in " + w.recorded.Path
+	for _, w := range c.changedFiles {
+		if w.record.Role != sweeps.FileOfData && w.record.Digest != "" && w.digest != w.record.Digest {
+			return "differs in " + w.record.Path
 		}
 	}
 	return c.mismatch
 }
 
-// isSubmitters reports whether the sweep was submitted from this very directory. Hosts and paths say nothing on shared file systems and in
+// isSubmittersDir reports whether the sweep was submitted from this very directory. Hosts and paths say nothing on shared file systems and in
 // containers. Git and editors rewrite some files without changing them, so half of the stamps suffice.
-func (c *Checkout) isSubmitters() bool {
+func (c *Checkout) isSubmittersDir() bool {
 	unchanged, stamped := 0, 0
 	for _, w := range c.files {
-		if w.recorded.Role != sweeps.FileOfData && w.digest == w.recorded.Digest {
+		if w.record.Role != sweeps.FileOfData && w.digest == w.record.Digest {
 			unchanged++
-			if w.stamp == w.recorded.Stamp {
+			if w.stamp == w.record.Stamp {
 				stamped++
 			}
 		}
@@ -181,8 +181,8 @@ func (c *Checkout) isSubmitters() bool {
 	return err == nil && inode == c.sources.Inode && stamped > 0 && 2*stamped >= unchanged
 }
 
-// compareRest compares the files that are neither scripts nor configs, such as prompts.
-func (c *Checkout) compareRest() string {
+// compareOtherFiles compares the files that are neither scripts nor configs, such as prompts.
+func (c *Checkout) compareOtherFiles() string {
 	if c.sources.Partial {
 		return "has too many files to compare"
 	}
@@ -199,23 +199,23 @@ type Visit struct {
 	Changes []sweeps.FileChange // at its start
 	Texts   *sweeps.SourceText  // of those files; nil for none
 
-	checkout *Checkout
-	before   []watched // the varying files at its start
+	checkout     *Checkout
+	filesAtStart []watchedFile // the varying files at its start
 }
 
 // Begin looks at the directory before an attempt starts.
 func (c *Checkout) Begin() *Visit {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.lookAtCode()
-	c.data.run(c.lookAtData)
-	const mostRecordings = 200 // if trials write a file now and then, its digest must do
-	if !c.isRecorded && c.record != nil && c.recordings < mostRecordings {
+	c.scanCode()
+	c.dataScans.run(c.scanData)
+	const maxRecordings = 200 // if trials write a file now and then, its digest must do
+	if !c.isRecorded && c.record != nil && c.recordings < maxRecordings {
 		c.recordChanges()
 	}
 	v := &Visit{checkout: c, Texts: c.texts}
-	for _, w := range c.varying {
-		v.before = append(v.before, *w)
+	for _, w := range c.changedFiles {
+		v.filesAtStart = append(v.filesAtStart, *w)
 	}
 	v.Changes = v.changes()
 	return v
@@ -223,22 +223,22 @@ func (c *Checkout) Begin() *Visit {
 
 // recordChanges reads the text of the changed files, and finds the scripts that were added since the submission.
 func (c *Checkout) recordChanges() {
-	const mostAdded = 200 // some programs copy their sources for each run
-	known := map[string]*watched{}
+	const maxAdded = 200 // some programs copy their sources for each run
+	known := map[string]*watchedFile{}
 	for _, w := range c.files {
-		known[w.recorded.Path] = w
+		known[w.record.Path] = w
 	}
 	var texts sweeps.SourceText
 	for _, f := range c.record().Files {
 		w := known[f.Path]
 		isProjectInput := f.Role == sweeps.FileOfProject && (f.Tracked || !isConfig(f.Path))
 		isInput := f.Role == sweeps.FileOfVersion || isProjectInput
-		if w == nil && isInput && len(c.varying) < mostAdded {
-			w = &watched{recorded: sweeps.SourceFile{Path: f.Path, Role: f.Role}}
+		if w == nil && isInput && len(c.changedFiles) < maxAdded {
+			w = &watchedFile{record: sweeps.SourceFile{Path: f.Path, Role: f.Role}}
 			c.files = append(c.files, w)
-			c.set(w, f.Stamp, f.Digest)
+			c.updateFile(w, f.Stamp, f.Digest)
 		}
-		if w != nil && f.Digest != w.recorded.Digest && !f.Omitted && !w.isOutput {
+		if w != nil && f.Digest != w.record.Digest && !f.Omitted && !w.isOutput {
 			texts.Files = append(texts.Files, f)
 		}
 	}
@@ -251,24 +251,24 @@ func (c *Checkout) recordChanges() {
 	}
 }
 
-// atStart returns a varying file as the attempt found it.
-func (v *Visit) atStart(i int) watched {
-	if i < len(v.before) {
-		return v.before[i]
+// fileAtStart returns a varying file as the attempt found it.
+func (v *Visit) fileAtStart(i int) watchedFile {
+	if i < len(v.filesAtStart) {
+		return v.filesAtStart[i]
 	}
-	return watched{digest: v.checkout.varying[i].recorded.Digest}
+	return watchedFile{digest: v.checkout.changedFiles[i].record.Digest}
 }
 
 func (v *Visit) changes() (list []sweeps.FileChange) {
-	for i, w := range v.checkout.varying {
-		was := v.atStart(i)
-		change := sweeps.FileChange{Path: w.recorded.Path, Digest: was.digest, Grown: w.grown}
+	for i, w := range v.checkout.changedFiles {
+		initial := v.fileAtStart(i)
+		change := sweeps.FileChange{Path: w.record.Path, Digest: initial.digest, Grown: w.grownStamp}
 		if w.isOutput {
 			change = sweeps.FileChange{Path: change.Path, Digest: sweeps.DigestOutput, After: sweeps.DigestOutput}
-		} else if w.writes > was.writes {
+		} else if w.writes > initial.writes {
 			change.After = w.digest
 		}
-		if change.Digest != "" && (change.Digest != w.recorded.Digest || cmp.Or(change.After, change.Grown) != "") {
+		if change.Digest != "" && (change.Digest != w.record.Digest || cmp.Or(change.After, change.Grown) != "") {
 			list = append(list, change)
 		}
 	}
@@ -280,17 +280,17 @@ func (v *Visit) End(completed bool) []sweeps.FileChange {
 	c := v.checkout
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.lookAtCode()
-	c.data.run(c.lookAtData)
+	c.scanCode()
+	c.dataScans.run(c.scanData)
 	if completed {
-		c.completed++
-		for i, w := range c.varying {
-			if w.writes > v.atStart(i).writes {
+		c.completedAttempts++
+		for i, w := range c.changedFiles {
+			if w.writes > v.fileAtStart(i).writes {
 				w.writers++
 			}
-			isAlwaysWritten := w.writers == c.completed && min(w.writers, w.writes) >= sweeps.SampledTrials
+			isAlwaysWritten := w.writers == c.completedAttempts && min(w.writers, w.writes) >= sweeps.SampledTrials
 			// From then on, the attempts can share one record again.
-			if isAlwaysWritten && !IsScript(w.recorded.Path) {
+			if isAlwaysWritten && !IsScript(w.record.Path) {
 				w.isOutput = true
 			}
 		}

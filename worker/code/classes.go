@@ -16,25 +16,25 @@ import (
 
 // readProgram reads a program together with the files of installed packages that declare some of its options.
 func readProgram(files []command.Source) *command.Program {
-	says := command.ReadProgram(files)
+	program := command.ReadProgram(files)
 	var found []class
-	looked := map[string]bool{}
+	seen := map[string]bool{}
 	for again := true; again; {
 		again = false
-		for _, name := range says.Imported() {
-			if looked[name] {
+		for _, name := range program.Imported() {
+			if seen[name] {
 				continue
 			}
-			looked[name] = true
+			seen[name] = true
 			if c := findClass(name, files, found); c.Text != nil {
 				found, again = append(found, c), true
 			}
 		}
 		if again {
-			says = command.ReadProgram(files, sourcesOf(found)...)
+			program = command.ReadProgram(files, sourcesOf(found)...)
 		}
 	}
-	return says
+	return program
 }
 
 // class is the file of an installed package that defines a class.
@@ -53,16 +53,16 @@ func sourcesOf(found []class) (files []command.Source) {
 // findClass returns the file that defines a class. The class is imported by one of the program's files, or by the file of another class.
 func findClass(name string, files []command.Source, found []class) (c class) {
 	for _, f := range files {
-		for _, root := range importedFrom(f.Text, name, "") {
-			c = defining(name, root)
+		for _, root := range packagesProviding(f.Text, name, "") {
+			c = findClassInPackage(name, root)
 			if c.Text != nil {
 				return c
 			}
 		}
 	}
 	for _, f := range found {
-		for _, root := range importedFrom(f.Text, name, f.root) {
-			c = defining(name, root)
+		for _, root := range packagesProviding(f.Text, name, f.root) {
+			c = findClassInPackage(name, root)
 			if c.Text != nil {
 				return c
 			}
@@ -71,9 +71,9 @@ func findClass(name string, files []command.Source, found []class) (c class) {
 	return c
 }
 
-// importedFrom returns the directories of the installed packages from which a file imports a name. own is the package of the file itself.
-func importedFrom(source []byte, name, own string) (roots []string) {
-	for _, m := range importing.FindAllSubmatch(source, -1) {
+// packagesProviding returns the directories of the installed packages from which a file imports a name. own is the package of the file itself.
+func packagesProviding(source []byte, name, own string) (roots []string) {
+	for _, m := range importStatement.FindAllSubmatch(source, -1) {
 		names := strings.FieldsFunc(string(m[2]), func(r rune) bool { return strings.ContainsRune("(), \t\r\n", r) })
 		if !slices.Contains(names, name) {
 			continue
@@ -94,7 +94,7 @@ func packageRoots(name string) (roots []string) {
 		roots = append(roots, filepath.Join(dir, name))
 	}
 	mapped := regexp.MustCompile(`(?m)^MAPPING\b.*["']` + regexp.QuoteMeta(name) + `["']: *["']([^"']+)["']`)
-	for _, site := range packageFolders() {
+	for _, site := range packageDirs() {
 		roots = append(roots, filepath.Join(site, name))
 		entries, _ := os.ReadDir(site) // an unreadable directory has no packages
 		for _, e := range entries {
@@ -116,8 +116,8 @@ func packageRoots(name string) (roots []string) {
 	return slices.DeleteFunc(roots, func(root string) bool { return !fileio.IsDir(root) })
 }
 
-// packageFolders returns the directories in which the Python that runs programs finds installed packages.
-func packageFolders() (dirs []string) {
+// packageDirs returns the directories in which the Python that runs programs finds installed packages.
+func packageDirs() (dirs []string) {
 	for _, name := range []string{"python", "python3"} {
 		if python, err := exec.LookPath(name); err == nil {
 			dirs = append(dirs, packagesIn(filepath.Dir(filepath.Dir(python)))...)
@@ -126,14 +126,14 @@ func packageFolders() (dirs []string) {
 	return dirs
 }
 
-// defining returns the file of a package that defines a class. Files near the top come first.
-func defining(name, root string) class {
-	const most = 1000 // files
+// findClassInPackage returns the file of a package that defines a class. Files near the top come first.
+func findClassInPackage(name, root string) class {
+	const maxSearched = 1000 // files
 	if root == "" {
 		return class{}
 	}
 	head := regexp.MustCompile(`(?m)^class ` + regexp.QuoteMeta(name) + `\b`)
-	for dirs, seen := []string{root}, 0; len(dirs) > 0 && seen < most; dirs = dirs[1:] {
+	for dirs, seen := []string{root}, 0; len(dirs) > 0 && seen < maxSearched; dirs = dirs[1:] {
 		entries, _ := os.ReadDir(dirs[0]) // a directory that cannot be read has nothing
 		for _, e := range entries {
 			path := filepath.Join(dirs[0], e.Name())

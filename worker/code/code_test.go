@@ -11,13 +11,13 @@ import (
 	"swath/sweeps"
 )
 
-// folder is a program's directory of a test.
-type folder struct {
+// testProject is a program's directory of a test.
+type testProject struct {
 	t   *testing.T
 	dir string
 }
 
-func (f folder) write(name, text string) {
+func (f testProject) write(name, text string) {
 	f.t.Helper()
 	path := filepath.Join(f.dir, filepath.FromSlash(name))
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -28,11 +28,11 @@ func (f folder) write(name, text string) {
 	}
 }
 
-// look returns the version as it is, however short ago the last look was.
+// look returns the version as it is, however short ago the last poll was.
 func look(p *Program) Version {
 	p.mu.Lock()
-	if !p.looked.IsZero() {
-		p.looked = time.Now().Add(-fresh)
+	if !p.lastCheck.IsZero() {
+		p.lastCheck = time.Now().Add(-versionValidity)
 	}
 	p.mu.Unlock()
 	return p.Version()
@@ -101,8 +101,8 @@ var packages = map[string]string{
 	"run.sh":            "cd \"$(dirname \"$0\")\"\n# python other.py\npython train.py >data.csv\n",
 }
 
-func newPackages(t *testing.T) folder {
-	f := folder{t, t.TempDir()}
+func newPackages(t *testing.T) testProject {
+	f := testProject{t, t.TempDir()}
 	for name, text := range packages {
 		f.write(name, text)
 	}
@@ -113,7 +113,7 @@ func newPackages(t *testing.T) folder {
 func TestVersionIsThatOfTheContent(t *testing.T) {
 	var versions []Version
 	for range 2 {
-		f := folder{t, t.TempDir()}
+		f := testProject{t, t.TempDir()}
 		f.write("a/train.py", "import b\n")
 		f.write("a/b.py", "")
 		versions = append(versions, look(Open(f.dir, []string{"python3", "a/train.py"})))
@@ -125,7 +125,7 @@ func TestVersionIsThatOfTheContent(t *testing.T) {
 
 // A file of settings counts for the trials whose parameters name it.
 func TestNamedFilesAreOfTheVersion(t *testing.T) {
-	f := folder{t, t.TempDir()}
+	f := testProject{t, t.TempDir()}
 	dir := f.dir
 	f.write("a.yaml", "lr: 1")
 	f.write("b c.py", "lr = 1")
@@ -145,7 +145,7 @@ func TestCommit(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("no git here")
 	}
-	f := folder{t, t.TempDir()}
+	f := testProject{t, t.TempDir()}
 	run := func(args ...string) {
 		t.Helper()
 		cmd := exec.Command("git", append([]string{"-C", f.dir, "-c", "user.name=a", "-c", "user.email=a@example.org"}, args...)...)
@@ -209,7 +209,7 @@ func TestScriptsInStringsCount(t *testing.T) {
 		`x = 1 # see "eval.py"`:                          false,
 		`"""Trains. Run 'python eval.py' afterwards."""`: false,
 	} {
-		f := folder{t, t.TempDir()}
+		f := testProject{t, t.TempDir()}
 		f.write("train.py", source)
 		f.write("eval.py", "import metric")
 		f.write("metric.py", "")

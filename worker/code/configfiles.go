@@ -11,7 +11,7 @@ import (
 	"swath/sweeps/command"
 )
 
-// WithConfigFiles adds the config files that a task's program reads to the values of its parameters, so that [Named] covers them. An edit
+// WithConfigFiles adds the config files that a task's program reads to the values of its parameters, so that [NamedFilesVersion] covers them. An edit
 // there changes results as much as one in the script. parameters are the names that have these values, as far as they are known.
 func WithConfigFiles(dir string, task *sweeps.Task, parameters []string, values []any) []any {
 	if task.Trainer != "" {
@@ -20,7 +20,7 @@ func WithConfigFiles(dir string, task *sweeps.Task, parameters []string, values 
 	program, script := Values(dir, task).Program, Script(task)
 	files := program.ConfigFiles(task, script, parameters, Reader(dir))
 	if groups := program.HydraDir(script); groups != "" {
-		files = append(files, groupFiles(dir, groups, values)...)
+		files = append(files, hydraGroupFiles(dir, groups, values)...)
 	}
 	all := slices.Clone(values)
 	for _, file := range files {
@@ -29,8 +29,8 @@ func WithConfigFiles(dir string, task *sweeps.Task, parameters []string, values 
 	return all
 }
 
-// groupFiles returns the files that values may select in Hydra's config groups, as model=large selects model/large.yaml.
-func groupFiles(dir, groups string, values []any) (files []string) {
+// hydraGroupFiles returns the files that values may select in Hydra's config groups, as model=large selects model/large.yaml.
+func hydraGroupFiles(dir, groups string, values []any) (files []string) {
 	entries, _ := os.ReadDir(pathIn(dir, groups)) // Hydra reports a missing directory
 	for _, group := range entries {
 		for _, v := range values {

@@ -30,7 +30,7 @@ func TestWhichConfigFilesCount(t *testing.T) {
 		{"a file that the script writes", option("lr", "1") + "yaml.dump(1, open('a.yaml', 'w'))", "", "", ""},
 		{"Hydra", hydra, "", "model", "conf/config.yaml conf/model/small.yaml conf/model/large.yaml"},
 	} {
-		f := folder{t, t.TempDir()}
+		f := testProject{t, t.TempDir()}
 		f.write("train.py", c.script)
 		f.write("conf/config.yaml", "defaults: [{model: small}]\n")
 		for _, name := range []string{"a.yaml", "b.yaml", "r.json", "conf/model/small.yaml", "conf/model/large.yaml", "conf/model/unused.yaml"} {
@@ -49,7 +49,7 @@ func TestHydraGetsNoInputThatItsConfigLacks(t *testing.T) {
 		"[{model: small}]":               "depth=2 lr=1 model=small noise=True",
 		"[schema_in_code, model: small]": "depth=2 lr=1 model=small noise=True variant=full",
 	} {
-		f := folder{t, t.TempDir()}
+		f := testProject{t, t.TempDir()}
 		f.write("train.py", "import hydra\n@hydra.main(config_path='conf', config_name='config')\ndef main(cfg): pass\n")
 		f.write("conf/config.yaml", "defaults: "+defaults+"\nlr: ${other}\nnoise: true\n")
 		f.write("conf/model/small.yaml", "# @package _global_\ndepth: 1\n")

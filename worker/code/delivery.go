@@ -19,8 +19,8 @@ type Delivery struct {
 	Params sweeps.Params // those that the command passes
 	Rest   []string      // the names of those that are in no file
 
-	replaced map[string]string      // the words of the command that change
-	matches  map[string]Destination // the keys that parameters and their members match, even if they were not set
+	replacements map[string]string      // the words of the command that change
+	matches      map[string]Destination // the keys that parameters and their members match, even if they were not set
 }
 
 // EditedFile is a config file with a trial's parameters.
@@ -35,7 +35,7 @@ type EditedFile struct {
 
 // Deliver edits the config files of a task's program in a directory. inFiles are the given parameters as files hold them.
 func Deliver(dir string, task *sweeps.Task, rule sweeps.ConfigRule, values command.Values, given, inFiles sweeps.Params) (*Delivery, error) {
-	d := &Delivery{Params: maps.Clone(given), Rest: slices.Sorted(maps.Keys(given)), replaced: map[string]string{}, matches: map[string]Destination{}}
+	d := &Delivery{Params: maps.Clone(given), Rest: slices.Sorted(maps.Keys(given)), replacements: map[string]string{}, matches: map[string]Destination{}}
 	err := d.editInPlace(dir, task, rule, values.Program, inFiles)
 	switch file := command.CopiedSettings(task.Command, nil).Path; {
 	case err != nil:
@@ -58,12 +58,12 @@ func (d *Delivery) editByOption(dir string, task *sweeps.Task, rule sweeps.Confi
 	}
 	for _, f := range values.SettingsFiles(items, d.Params) {
 		isVariable := len(values.Variables(task.Command, sweeps.Params{f.Option: ""})) > 0
-		if !command.Passes(task) && !isNamed(task, f.Option) && !isVariable {
+		if !command.Passes(task) && !commandNamesParameter(task, f.Option) && !isVariable {
 			continue // nothing would name the copy
 		}
 		f.Keys = slices.DeleteFunc(slices.Clone(f.Keys), func(name string) bool { return !slices.Contains(d.Rest, name) })
 		if f.Word != "" { // these reach the program in their own way, as in --learning-rate ${lr}
-			f.Keys = slices.DeleteFunc(f.Keys, func(name string) bool { return isNamed(task, name) })
+			f.Keys = slices.DeleteFunc(f.Keys, func(name string) bool { return commandNamesParameter(task, name) })
 		}
 		edited, err := d.edit(dir, f, inFiles)
 		if errors.Is(err, sweeps.ErrInvalid) {
@@ -75,7 +75,7 @@ func (d *Delivery) editByOption(dir string, task *sweeps.Task, rule sweeps.Confi
 		d.Params = d.Params.Without(edited.Keys...)
 		switch {
 		case f.Word != "":
-			d.replaced[f.Word] = "${artifacts}/" + edited.Artifact
+			d.replacements[f.Word] = "${artifacts}/" + edited.Artifact
 		case command.SettingsFormat(f.Path):
 			d.Params[f.Option] = "${artifacts}/" + edited.Artifact
 		default: // the option names its directory
@@ -86,7 +86,7 @@ func (d *Delivery) editByOption(dir string, task *sweeps.Task, rule sweeps.Confi
 	return nil
 }
 
-func isNamed(task *sweeps.Task, parameter string) bool {
+func commandNamesParameter(task *sweeps.Task, parameter string) bool {
 	return len(command.Rest(task.Command, sweeps.Params{parameter: nil})) == 0
 }
 
@@ -111,7 +111,7 @@ func (d *Delivery) edit(dir string, f command.SettingsFile, params sweeps.Params
 	}
 	for _, parameter := range f.Keys {
 		_, remains := rest[parameter]
-		for _, member := range members(parameter, params) {
+		for _, member := range memberNames(parameter, params) {
 			if key := matches[member]; key != "" && (!remains || f.Partial) {
 				fullKeys[member] = key
 			}
@@ -148,19 +148,19 @@ func (d *Delivery) editInPlace(dir string, task *sweeps.Task, rule sweeps.Config
 		}
 	}
 	for name := range params {
-		if slices.ContainsFunc(members(name, params), func(member string) bool { return fullKeys[member] == "" }) {
+		if slices.ContainsFunc(memberNames(name, params), func(member string) bool { return fullKeys[member] == "" }) {
 			continue
 		}
 		d.Rest = slices.DeleteFunc(d.Rest, func(other string) bool { return other == name })
-		if command.Passes(task) && !program.HasOption(name) && !isNamed(task, name) {
+		if command.Passes(task) && !program.HasOption(name) && !commandNamesParameter(task, name) {
 			delete(d.Params, name)
 		}
 	}
 	return nil
 }
 
-// members returns the dotted names of a group's members, or else the parameter's own name.
-func members(name string, params sweeps.Params) (names []string) {
+// memberNames returns the dotted names of a group's members, or else the parameter's own name.
+func memberNames(name string, params sweeps.Params) (names []string) {
 	for _, leaf := range (sweeps.Params{name: params[name]}).Leaves() {
 		names = append(names, leaf.Path)
 	}
@@ -178,11 +178,11 @@ var ErrMissingKey = errors.New("has no such key")
 func (d *Delivery) checkGroups(task *sweeps.Task, program *command.Program, params sweeps.Params) error {
 	passesAny := command.Passes(task) && (program.TakesAnyKey() || !command.PassesEach(task))
 	for _, name := range d.Rest {
-		if passesAny || isNamed(task, name) || program.OptionFor(task, name) != "" || slices.Contains(task.Inputs, name) {
+		if passesAny || commandNamesParameter(task, name) || program.OptionFor(task, name) != "" || slices.Contains(task.Inputs, name) {
 			continue
 		}
 		file, missing := d.matches[name].File, ""
-		for _, member := range members(name, params) {
+		for _, member := range memberNames(name, params) {
 			if match, has := d.matches[member]; has {
 				file = match.File
 			} else {
@@ -200,7 +200,7 @@ func (d *Delivery) checkGroups(task *sweeps.Task, program *command.Program, para
 func (d *Delivery) editByMacro(dir string, task *sweeps.Task, f command.SettingsFile, params sweeps.Params) error {
 	macro := "${settings:" + f.Path + "}"
 	if slices.Contains(task.Settings, path.Clean(f.Path)) {
-		d.replaced[macro] = f.Path
+		d.replacements[macro] = f.Path
 		return nil
 	}
 	edited, err := d.edit(dir, f, params)
@@ -225,11 +225,11 @@ func (d *Delivery) Lost(task *sweeps.Task) []string {
 
 // Apply returns a task whose command names the edited files.
 func (d *Delivery) Apply(task *sweeps.Task) *sweeps.Task {
-	if len(d.replaced) == 0 {
+	if len(d.replacements) == 0 {
 		return task
 	}
 	changed := *task
-	for word, file := range d.replaced {
+	for word, file := range d.replacements {
 		changed.Command = command.ReplaceWord(changed.Command, word, file)
 	}
 	return &changed
@@ -244,6 +244,7 @@ func (d *Delivery) Copied() string {
 }
 
 // WrongDefault returns the config file that [sweeps.ConfigDefault] edits although the command names another; empty for none.
+// Compatibility: needed for releases up to 59b84696.
 func WrongDefault(dir string, task *sweeps.Task, params sweeps.Params) string {
 	values := Values(dir, task)
 	old, _ := Deliver(dir, task, sweeps.ConfigDefault, values, params, params) // after an error, no file is edited

@@ -24,14 +24,14 @@ const (
 	pathInSource
 	nameInSource
 	formatInSource
-	unlikely
+	notMentioned
 )
 
 var configPath = lazyregexp.New(`(?i)conf|cfg|param|setting|option|hyp`)
 
 // ConfigCandidates returns the project's config files that a task may read, the likeliest first. Unless all is set, something must name them.
 func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all bool) []string {
-	const most, maxSize = 50, 256 << 10
+	const maxCandidates, maxSize = 50, 256 << 10
 	given, source := strings.Join(task.Command, " ")+string(params.JSON()), Open(dir, CommandWords(dir, task)).Text()
 	ranks := map[string]int{}
 	Search{Roots: []string{dir, RepositoryOf(dir)}, Since: time.Now(), OnlyNew: true}.Run(func(l Listing) {
@@ -41,7 +41,7 @@ func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all b
 				continue
 			}
 			name = filepath.ToSlash(name)
-			if rank := rankConfig(name, given, source); rank < formatInSource || (all && rank < unlikely) {
+			if rank := rankConfig(name, given, source); rank < formatInSource || (all && rank < notMentioned) {
 				ranks[name] = rank
 			}
 		}
@@ -49,7 +49,7 @@ func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all b
 	files := slices.SortedFunc(maps.Keys(ranks), func(a, b string) int {
 		return cmp.Or(cmp.Compare(ranks[a], ranks[b]), cmp.Compare(strings.Count(a, "/"), strings.Count(b, "/")), cmp.Compare(a, b))
 	})
-	return slices.DeleteFunc(files[:min(len(files), most)], func(name string) bool {
+	return slices.DeleteFunc(files[:min(len(files), maxCandidates)], func(name string) bool {
 		info, err := os.Stat(filepath.Join(dir, name))
 		return err != nil || !info.Mode().IsRegular() || info.Size() > maxSize
 	})
@@ -64,7 +64,7 @@ func rankConfig(name, given, source string) int {
 	case names(given, name):
 		return inCommand
 	case command.OnlyWrites(source, base):
-		return unlikely
+		return notMentioned
 	case names(source, name), names(source, base) && names(given+source, path.Dir(name)):
 		return pathInSource
 	case names(given+source, base):
@@ -72,7 +72,7 @@ func rankConfig(name, given, source string) int {
 	case configPath().MatchString(name) && strings.Contains(source, format):
 		return formatInSource
 	}
-	return unlikely
+	return notMentioned
 }
 
 // SettingsHint returns the line for the sweep file that sets some parameters in the config files that have them; empty if none has.
@@ -94,13 +94,13 @@ func SettingsHint(dir string, task *sweeps.Task, params sweeps.Params, names []s
 
 // SettingsLine tells the user to add files to the key settings.
 func SettingsLine(task *sweeps.Task, files ...string) string {
-	verb := "add to the sweep file"
+	instruction := "add to the sweep file"
 	if len(task.Settings) > 0 {
-		verb = "change the sweep file to"
+		instruction = "change the sweep file to"
 	}
 	var quoted []string
 	for _, file := range slices.Concat(task.Settings, files) {
 		quoted = append(quoted, fmt.Sprintf("%q", file))
 	}
-	return fmt.Sprintf("%s: settings: [%s]", verb, strings.Join(quoted, ", "))
+	return fmt.Sprintf("%s: settings: [%s]", instruction, strings.Join(quoted, ", "))
 }

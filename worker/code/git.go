@@ -12,9 +12,9 @@ import (
 
 // repository is the git repository that a program is in; the zero value is none.
 type repository struct {
-	dir   string   // in the work tree
-	watch []string // files that git writes when the commit or the index changes
-	times []time.Time
+	dir          string   // in the work tree
+	watchedFiles []string // files that git writes when the commit or the index changes
+	times        []time.Time
 }
 
 // gitTimeout is how long git may take.
@@ -28,15 +28,15 @@ func findRepository(dir string) repository {
 	}
 	r := repository{dir: dir}
 	for _, name := range []string{"HEAD", "index", "logs/HEAD"} {
-		r.watch = append(r.watch, filepath.Join(strings.TrimSpace(out), name))
+		r.watchedFiles = append(r.watchedFiles, filepath.Join(strings.TrimSpace(out), name))
 	}
 	return r
 }
 
-// changed reports whether the commit may have changed since the last call.
-func (r *repository) changed() bool {
+// mayHaveChanged reports whether the commit may have changed since the last call.
+func (r *repository) mayHaveChanged() bool {
 	var times []time.Time
-	for _, path := range r.watch {
+	for _, path := range r.watchedFiles {
 		var t time.Time
 		if st, err := os.Stat(path); err == nil {
 			t = st.ModTime()

@@ -11,18 +11,18 @@ import (
 	"swath/sweeps/command"
 )
 
-// importing matches the statements by which Python imports modules.
-var importing = regexp.MustCompile(`(?m)^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import[ \t]+(\([^)]*\)|[^\n#;]*)|import[ \t]+([^\n#;]+))`)
+// importStatement matches the statements by which Python imports modules.
+var importStatement = regexp.MustCompile(`(?m)^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import[ \t]+(\([^)]*\)|[^\n#;]*)|import[ \t]+([^\n#;]+))`)
 
-// imports returns the paths of the files that a Python file imports. Absolute names are looked up
+// importedFiles returns the paths of the files that a Python file imports. Absolute names are looked up
 // below the roots. Python does the same for a script that is run, and for a directory that was
 // installed in editable mode.
-func imports(source []byte, dir string, roots []string) (paths []string) {
-	for _, m := range importing.FindAllSubmatch(source, -1) {
+func importedFiles(source []byte, dir string, roots []string) (paths []string) {
+	for _, m := range importStatement.FindAllSubmatch(source, -1) {
 		if list := string(m[3]); list != "" {
 			for name := range strings.SplitSeq(list, ",") {
 				if words := strings.Fields(name); len(words) > 0 { // import a.b as c
-					paths = append(paths, modules(roots, words[0])...)
+					paths = append(paths, moduleFiles(roots, words[0])...)
 				}
 			}
 			continue
@@ -35,10 +35,10 @@ func imports(source []byte, dir string, roots []string) (paths []string) {
 			}
 			from, below = name, []string{base}
 		}
-		paths = append(paths, modules(below, from)...)
+		paths = append(paths, moduleFiles(below, from)...)
 		for name := range strings.SplitSeq(strings.Trim(string(m[2]), "() \t\r\n"), ",") {
 			if words := strings.Fields(name); len(words) > 0 { // it may be a module, too
-				paths = append(paths, modules(below, strings.TrimPrefix(from+"."+words[0], "."))...)
+				paths = append(paths, moduleFiles(below, strings.TrimPrefix(from+"."+words[0], "."))...)
 			}
 		}
 	}
@@ -70,14 +70,14 @@ func quotedScripts(source []byte, dirs, roots []string) (paths []string) {
 		}
 	}
 	for _, m := range moduleName().FindAllSubmatch(source, -1) {
-		paths = append(paths, modules(roots, string(m[1]))...)
+		paths = append(paths, moduleFiles(roots, string(m[1]))...)
 	}
 	return paths
 }
 
-// modules returns the files that Python runs to import a module such as a.b: the files of its
+// moduleFiles returns the files that Python runs to import a module such as a.b: the files of its
 // packages, and its own. All come from the first root that has any of them.
-func modules(roots []string, name string) (paths []string) {
+func moduleFiles(roots []string, name string) (paths []string) {
 	if name == "" {
 		return nil
 	}
@@ -106,15 +106,15 @@ func Elsewhere(dir, script string) string {
 	if err != nil || filepath.Ext(script) != ".py" || strings.Contains(string(source), "sys.path") {
 		return ""
 	}
-	beside := filepath.Dir(pathIn(dir, script))
-	for _, m := range importing.FindAllSubmatch(source, -1) {
+	scriptDir := filepath.Dir(pathIn(dir, script))
+	for _, m := range importStatement.FindAllSubmatch(source, -1) {
 		for name := range strings.SplitSeq(string(m[1])+string(m[3]), ",") {
 			name, _, _ = strings.Cut(strings.TrimSpace(name), " ") // import a.b as c
-			if len(modules([]string{beside}, name)) > 0 {
+			if len(moduleFiles([]string{scriptDir}, name)) > 0 {
 				continue
 			}
-			if folder := Folder(dir, name); folder != "" {
-				return folder
+			if moduleDir := Folder(dir, name); moduleDir != "" {
+				return moduleDir
 			}
 		}
 	}
@@ -124,9 +124,9 @@ func Elsewhere(dir, script string) string {
 // Folder returns the directory near dir in which a module of Python is, relative to dir; empty for none.
 func Folder(dir, module string) string {
 	module, _, _ = strings.Cut(module, ".")
-	for _, folder := range []string{".", "src", ".."} {
-		if len(modules([]string{filepath.Join(dir, folder)}, module)) > 0 {
-			return folder
+	for _, candidate := range []string{".", "src", ".."} {
+		if len(moduleFiles([]string{filepath.Join(dir, candidate)}, module)) > 0 {
+			return candidate
 		}
 	}
 	return ""

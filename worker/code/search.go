@@ -31,12 +31,12 @@ type Listing struct {
 }
 
 const (
-	// many is the size beyond which subdirectories are a collection, and files of one type are a series.
-	many = 100
+	// collectionThreshold is the size beyond which subdirectories are a collection, and files of one type are a series.
+	collectionThreshold = 100
 	// maxListed bounds the entries of one directory.
 	maxListed = 20_000
-	// maxCost bounds a search. An entry costs 1, and a look at it costs lookCost, which is a round trip on a network file system.
-	maxCost, lookCost = 400_000, 20
+	// maxCost bounds a search. An entry costs 1, and a look at it costs statCost, which is a round trip on a network file system.
+	maxCost, statCost = 400_000, 20
 	// sampledClasses is how many members with only a series each show that their collection is a dataset.
 	sampledClasses = 5
 )
@@ -50,38 +50,38 @@ const (
 	queueCount
 )
 
-type queued struct {
-	path, resolved string // resolved is empty for a link that has not been followed yet
-	modified       time.Time
-	isRoot         bool
+type queuedDir struct {
+	path, resolvedPath string // resolved is empty for a link that has not been followed yet
+	modTime            time.Time
+	isRoot             bool
 }
 
 type searcher struct {
 	Search
-	queues  [queueCount][]queued
-	seen    map[string]bool // by resolved path
-	classes map[string]int  // how many members of each collection had only a series; negative if one had more
-	left    int
-	missed  string
+	queues    [queueCount][]queuedDir
+	seen      map[string]bool // by resolved path
+	classes   map[string]int  // how many members of each collection had only a series; negative if one had more
+	budget    int
+	missedDir string
 }
 
 // Run visits the directories. It returns one that it could not search completely; empty if there is none.
 func (s Search) Run(visit func(Listing)) (missed string) {
-	r := &searcher{Search: s, seen: map[string]bool{}, classes: map[string]int{}, left: maxCost}
+	r := &searcher{Search: s, seen: map[string]bool{}, classes: map[string]int{}, budget: maxCost}
 	for _, root := range s.Roots {
 		if info, err := os.Stat(root); err == nil && info.IsDir() {
-			r.queues[changedDirs] = []queued{{path: root, modified: info.ModTime(), isRoot: true}}
+			r.queues[changedDirs] = []queuedDir{{path: root, modTime: info.ModTime(), isRoot: true}}
 			r.drain(oldMembers, visit)
 		}
 	}
 	r.drain(queueCount, visit)
-	return r.missed
+	return r.missedDir
 }
 
 // drain empties the queues before end.
 func (r *searcher) drain(end int, visit func(Listing)) {
 	for {
-		i := slices.IndexFunc(r.queues[:end], func(q []queued) bool { return len(q) > 0 })
+		i := slices.IndexFunc(r.queues[:end], func(q []queuedDir) bool { return len(q) > 0 })
 		if i < 0 {
 			return
 		}
@@ -89,22 +89,22 @@ func (r *searcher) drain(end int, visit func(Listing)) {
 		r.queues[i] = r.queues[i][1:]
 		switch {
 		case i == oldMembers && r.classes[filepath.Dir(dir.path)] >= sampledClasses:
-		case r.left <= 0 && !dir.isRoot:
-			r.missed = cmp.Or(r.missed, filepath.Dir(dir.path))
+		case r.budget <= 0 && !dir.isRoot:
+			r.missedDir = cmp.Or(r.missedDir, filepath.Dir(dir.path))
 		default:
 			r.list(dir, visit)
 		}
 	}
 }
 
-func (r *searcher) list(dir queued, visit func(Listing)) {
-	if dir.resolved == "" {
-		dir.resolved, _ = filepath.EvalSymlinks(dir.path) // if it is gone, it has no entries
+func (r *searcher) list(dir queuedDir, visit func(Listing)) {
+	if dir.resolvedPath == "" {
+		dir.resolvedPath, _ = filepath.EvalSymlinks(dir.path) // if it is gone, it has no entries
 	}
-	if r.seen[dir.resolved] {
+	if r.seen[dir.resolvedPath] {
 		return
 	}
-	r.seen[dir.resolved] = true
+	r.seen[dir.resolvedPath] = true
 	if r.Before != nil {
 		r.Before(dir.path)
 	}
@@ -113,26 +113,26 @@ func (r *searcher) list(dir queued, visit func(Listing)) {
 	if isTool && !dir.isRoot {
 		return
 	}
-	if dir.modified.Before(r.Since) {
+	if dir.modTime.Before(r.Since) {
 		entries = withoutSeries(entries)
 	}
-	r.left -= listed + lookCost*(1+len(entries))
+	r.budget -= listed + statCost*(1+len(entries))
 	if isDataset := len(entries) == 0 && listed > 0 && !dir.isRoot; isDataset {
 		r.classes[filepath.Dir(dir.path)]++
 	} else {
 		r.classes[filepath.Dir(dir.path)] = -maxListed
 		if !complete {
-			r.missed = cmp.Or(r.missed, dir.path)
+			r.missedDir = cmp.Or(r.missedDir, dir.path)
 		}
 	}
 	visit(Listing{dir.path, r.enqueue(dir, entries, isTool), complete && len(entries) == listed})
 }
 
 // enqueue queues the directories among some entries, and returns the files.
-func (r *searcher) enqueue(parent queued, entries []fs.DirEntry, isTool bool) (files []fs.DirEntry) {
-	var unchanged []queued
+func (r *searcher) enqueue(parent queuedDir, entries []fs.DirEntry, isTool bool) (files []fs.DirEntry) {
+	var unchanged []queuedDir
 	for _, e := range entries {
-		dir := queued{path: filepath.Join(parent.path, e.Name()), resolved: filepath.Join(parent.resolved, e.Name())}
+		dir := queuedDir{path: filepath.Join(parent.path, e.Name()), resolvedPath: filepath.Join(parent.resolvedPath, e.Name())}
 		if !e.IsDir() && (!r.Links || e.Type()&fs.ModeSymlink == 0) {
 			files = append(files, e)
 			continue
@@ -141,24 +141,24 @@ func (r *searcher) enqueue(parent queued, entries []fs.DirEntry, isTool bool) (f
 		if err != nil {
 			continue // it is gone
 		}
-		dir.modified = info.ModTime()
+		dir.modTime = info.ModTime()
 		switch {
 		case !info.IsDir():
 			files = append(files, e)
 		case isGeneratedName(e.Name()), e.Name() == wandbDir && !r.OnlyNew, dir.path == r.Skip, isTool && OwnedBySwath(dir.path):
 		case !e.IsDir():
-			dir.resolved = ""
+			dir.resolvedPath = ""
 			r.queues[linkedDirs] = append(r.queues[linkedDirs], dir)
-		case dir.modified.Before(r.Since):
+		case dir.modTime.Before(r.Since):
 			unchanged = append(unchanged, dir)
 		default:
 			r.queues[changedDirs] = append(r.queues[changedDirs], dir)
 		}
 	}
-	if len(unchanged) <= many {
+	if len(unchanged) <= collectionThreshold {
 		r.queues[plainDirs] = append(r.queues[plainDirs], unchanged...)
 	} else if !r.OnlyNew {
-		slices.SortStableFunc(unchanged, func(a, b queued) int { return b.modified.Compare(a.modified) })
+		slices.SortStableFunc(unchanged, func(a, b queuedDir) int { return b.modTime.Compare(a.modTime) })
 		r.queues[oldMembers] = append(r.queues[oldMembers], unchanged...)
 	}
 	return files
@@ -179,5 +179,5 @@ func withoutSeries(entries []fs.DirEntry) []fs.DirEntry {
 			counts[kindOf(e)]++
 		}
 	}
-	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return !e.IsDir() && counts[kindOf(e)] > many })
+	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return !e.IsDir() && counts[kindOf(e)] > collectionThreshold })
 }

@@ -37,10 +37,10 @@ func readConfig(dir, file string) (string, []byte, error) {
 	return file, text, err
 }
 
-// namedFiles are the files that [Named] has read, as programs, by directory and name.
+// namedFiles are the files that [NamedFilesVersion] has read, as programs, by directory and name.
 var namedFiles = memo.Cache[[2]string, *Program]{Most: 1000}
 
-// Named returns what the values of parameters add to the version of a program in a folder: the names and digests of the files of settings and
+// Named returns what the values of parameters add to the version of a program in a directory: the names and digests of the files of settings and
 // code that they name. [sweeps.SameCode] compares such versions. If there is a submitted version, only the files count that it has.
 func Named(dir string, values []any, submitted string) (version string) {
 	for _, v := range values {

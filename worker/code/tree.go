@@ -62,10 +62,10 @@ func FindTree(dir string, own, data []string, limit int64) (Tree, error) {
 		if err != nil {
 			return t, err
 		}
-		if t.covers() { // else git ignores the directory as a whole
-			err := t.complete(own, limit)
+		if t.hasFilesInDir() { // else git ignores the directory as a whole
+			err := t.addOwnFilesAndCheckSize(own, limit)
 			if errors.Is(err, ErrTooLarge) && top != dir {
-				if part, partErr := gitTree(dir, dir, data); partErr == nil && part.complete(own, limit) == nil {
+				if part, partErr := gitTree(dir, dir, data); partErr == nil && part.addOwnFilesAndCheckSize(own, limit) == nil {
 					return part, nil
 				}
 			}
@@ -73,11 +73,11 @@ func FindTree(dir string, own, data []string, limit int64) (Tree, error) {
 		}
 	}
 	t, err := walkTree(dir, data, limit)
-	return t, cmp.Or(err, t.complete(own, limit))
+	return t, cmp.Or(err, t.addOwnFilesAndCheckSize(own, limit))
 }
 
-// covers reports whether any of the files is in the program's directory.
-func (t *Tree) covers() bool {
+// hasFilesInDir reports whether any of the files is in the program's directory.
+func (t *Tree) hasFilesInDir() bool {
 	return slices.ContainsFunc(t.Files, func(name string) bool { return t.Dir == "." || strings.HasPrefix(name, t.Dir+"/") })
 }
 
@@ -109,7 +109,7 @@ func gitTree(root, dir string, data []string) (Tree, error) {
 
 // mayCopyUntracked reports whether neither a file nor one of its directories is hidden or generated. known caches the directories.
 func (t *Tree) mayCopyUntracked(name string, known map[string]bool) bool {
-	return !isPrivate(path.Base(name)) && !t.inGenerated(path.Dir(name), known)
+	return !isHiddenOrGenerated(path.Base(name)) && !t.isInGeneratedDir(path.Dir(name), known)
 }
 
 // gitFiles returns the files of a directory that git tracks, and the others that it does not ignore.
@@ -126,17 +126,17 @@ func gitFiles(root string) (tracked, others []string, err error) {
 	return strings.FieldsFunc(cached, isEnd), strings.FieldsFunc(rest, isEnd), nil
 }
 
-// inGenerated reports whether a directory, or one of its parents, is hidden or was made by tools.
-func (t *Tree) inGenerated(dir string, known map[string]bool) bool {
+// isInGeneratedDir reports whether a directory, or one of its parents, is hidden or was made by tools.
+func (t *Tree) isInGeneratedDir(dir string, known map[string]bool) bool {
 	if dir == "." {
 		return false
 	}
-	is, looked := known[dir]
-	if !looked {
-		is = isPrivate(path.Base(dir)) || isEnvironment(filepath.Join(t.Root, filepath.FromSlash(dir))) || t.inGenerated(path.Dir(dir), known)
-		known[dir] = is
+	generated, cached := known[dir]
+	if !cached {
+		generated = isHiddenOrGenerated(path.Base(dir)) || isEnvironment(filepath.Join(t.Root, filepath.FromSlash(dir))) || t.isInGeneratedDir(path.Dir(dir), known)
+		known[dir] = generated
 	}
-	return is
+	return generated
 }
 
 // walkTree lists the files of a directory that is in no repository.
@@ -151,7 +151,7 @@ func walkTree(dir string, data []string, limit int64) (Tree, error) {
 		}
 		name, relErr := filepath.Rel(dir, file)
 		isData := relErr == nil && t.isData(filepath.ToSlash(name))
-		if isPrivate(d.Name()) || (d.IsDir() && isEnvironment(file)) || isData {
+		if isHiddenOrGenerated(d.Name()) || (d.IsDir() && isEnvironment(file)) || isData {
 			if d.IsDir() {
 				return fs.SkipDir
 			}
@@ -168,9 +168,9 @@ func walkTree(dir string, data []string, limit int64) (Tree, error) {
 	return t, err
 }
 
-// complete adds the program's own files that are in the directory, as git may ignore them. It sorts all
+// addOwnFilesAndCheckSize adds the program's own files that are in the directory, as git may ignore them. It sorts all
 // files, and returns an error if they are too many or too large.
-func (t *Tree) complete(own []string, limit int64) error {
+func (t *Tree) addOwnFilesAndCheckSize(own []string, limit int64) error {
 	slices.Sort(t.Files)
 	listed := slices.Compact(t.Files)
 	t.Files = listed
@@ -193,7 +193,7 @@ func (t *Tree) complete(own []string, limit int64) error {
 	if t.Size <= limit && len(t.Files) <= maxTreeFiles {
 		return nil
 	}
-	return t.tooLarge(limit)
+	return t.tooLargeError(limit)
 }
 
 // add adds a file, if it exists. A file that git does not track has to look like code.
@@ -205,7 +205,7 @@ func (t *Tree) add(name string, tracked bool) {
 	if err != nil || (!st.Mode().IsRegular() && st.Mode()&fs.ModeSymlink == 0) {
 		return
 	}
-	if !tracked && (st.Size() > maxUntracked || slices.Contains(checkpoints, strings.ToLower(filepath.Ext(name)))) {
+	if !tracked && (st.Size() > maxUntracked || slices.Contains(checkpointExtensions, strings.ToLower(filepath.Ext(name)))) {
 		t.Left = append(t.Left, Left{name, st.Size()})
 		return
 	}
@@ -218,25 +218,25 @@ func (t *Tree) isData(name string) bool {
 	return slices.ContainsFunc(t.data, func(data string) bool { return name == data || strings.HasPrefix(name, data+"/") })
 }
 
-// tooLarge says what makes the tree so large.
-func (t *Tree) tooLarge(limit int64) error {
+// tooLargeError says what makes the tree so large.
+func (t *Tree) tooLargeError(limit int64) error {
 	var list []Left
-	folders := map[string]int{}
+	filesPerDir := map[string]int{}
 	for _, name := range t.Files {
 		if st, err := os.Lstat(filepath.Join(t.Root, filepath.FromSlash(name))); err == nil {
 			list = append(list, Left{name, st.Size()})
 		}
 		first, _, _ := strings.Cut(name, "/")
-		folders[first]++
+		filesPerDir[first]++
 	}
 	if t.Size <= limit {
-		most := slices.MaxFunc(t.Files, func(a, b string) int {
+		fullest := slices.MaxFunc(t.Files, func(a, b string) int {
 			x, _, _ := strings.Cut(a, "/")
 			y, _, _ := strings.Cut(b, "/")
-			return cmp.Compare(folders[x], folders[y])
+			return cmp.Compare(filesPerDir[x], filesPerDir[y])
 		})
-		most, _, _ = strings.Cut(most, "/")
-		return fmt.Errorf("%w: %s has more than %d files, most of them in %s", ErrTooLarge, t.Root, maxTreeFiles, most)
+		fullest, _, _ = strings.Cut(fullest, "/")
+		return fmt.Errorf("%w: %s has more than %d files, most of them in %s", ErrTooLarge, t.Root, maxTreeFiles, fullest)
 	}
 	return fmt.Errorf("%w: the files in %s exceed %s; the largest are %s", ErrTooLarge, t.Root, bytesize.Format(limit), Largest(list))
 }
@@ -255,11 +255,11 @@ func Largest(list []Left) string {
 	return strings.Join(words, ", ")
 }
 
-// checkpoints are the extensions of files with trained models.
-var checkpoints = []string{".pt", ".pth", ".ckpt", ".safetensors", ".h5", ".hdf5", ".keras", ".onnx", ".npz"}
+// checkpointExtensions are the extensions of files with trained models.
+var checkpointExtensions = []string{".pt", ".pth", ".ckpt", ".safetensors", ".h5", ".hdf5", ".keras", ".onnx", ".npz"}
 
-// isPrivate reports whether a file or directory of this name is hidden, or made by tools that can make it again.
-func isPrivate(name string) bool {
+// isHiddenOrGenerated reports whether a file or directory of this name is hidden, or made by tools that can make it again.
+func isHiddenOrGenerated(name string) bool {
 	switch name {
 	case "__pycache__", "node_modules", "wandb", "mlruns", "lightning_logs":
 		return true

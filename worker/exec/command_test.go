@@ -11,7 +11,7 @@ func TestJoinEnv(t *testing.T) {
 	if want := []string{"LR_DECAY=0.1", "LR=3", "HOME=/a", "LR_MIN=0", "HOM=b"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if defines([]string{"MASTER_PORTS=1"}, "MASTER_PORT=") || !defines([]string{"A=1", "MASTER_PORT=1"}, "MASTER_PORT=") {
+	if definesVariable([]string{"MASTER_PORTS=1"}, "MASTER_PORT=") || !definesVariable([]string{"A=1", "MASTER_PORT=1"}, "MASTER_PORT=") {
 		t.Error("a name is taken for another one that begins alike")
 	}
 }

@@ -18,9 +18,9 @@ type Follower struct {
 	rules   []scrape.Rule
 	parsers func() ([2]*scrape.Parser, error) // of standard output and standard error; a silent attempt needs none
 
-	mu              sync.Mutex
-	sizes           [3]int64 // of the streams and the report
-	probed, changed time.Time
+	mu                    sync.Mutex
+	sizes                 [3]int64 // of the streams and the report
+	lastProbe, lastChange time.Time
 }
 
 var streams = [2]Stream{Stdout, Stderr}
@@ -83,16 +83,16 @@ const (
 func (f *Follower) Quiet(now time.Time) (quiet bool, until time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.probed.IsZero() {
-		f.probed, f.changed = now, now
+	if f.lastProbe.IsZero() {
+		f.lastProbe, f.lastChange = now, now
 	}
-	if now.Sub(f.probed) >= probeEvery {
+	if now.Sub(f.lastProbe) >= probeEvery {
 		for i, path := range [...]string{logFile(f.dir, Stdout), logFile(f.dir, Stderr), ReportFile(f.dir)} {
 			if size, err := sizeOf(path); err != nil || size != f.sizes[i] {
-				f.sizes[i], f.changed = size, now
+				f.sizes[i], f.lastChange = size, now
 			}
 		}
-		f.probed = now
+		f.lastProbe = now
 	}
-	return f.probed.Sub(f.changed) >= quietAfter, f.probed
+	return f.lastProbe.Sub(f.lastChange) >= quietAfter, f.lastProbe
 }

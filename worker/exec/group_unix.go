@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ownGroup makes the process the leader of a group of its own. Signals to the group reach
+// newGroupAttributes makes the process the leader of a group of its own. Signals to the group reach
 // all its descendants, and signals from the worker's terminal do not reach the group.
-func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
+func newGroupAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
 // openGroup and closeGroup do nothing, because the kernel creates and removes the group.
 func openGroup(*os.Process) error { return nil }
@@ -44,7 +44,7 @@ func groupAlive(leader *os.Process) bool {
 			break
 		}
 	}
-	return !errors.Is(unix.Kill(-pid, 0), unix.ESRCH) && !onlyZombies(pid)
+	return !errors.Is(unix.Kill(-pid, 0), unix.ESRCH) && !hasOnlyZombies(pid)
 }
 
 // exitStatus returns the exit code, or -1 and the name of the signal that killed the

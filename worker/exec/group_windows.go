@@ -21,8 +21,8 @@ var jobs sync.Map
 // resumeProcess replaces ResumeThread, because os.StartProcess closes the handle of the main thread.
 var resumeProcess = windows.NewLazySystemDLL("ntdll.dll").NewProc("NtResumeProcess")
 
-// ownGroup shields the process from the console's Ctrl-C. It starts suspended, so that it has no child before openGroup.
-func ownGroup() *syscall.SysProcAttr {
+// newGroupAttributes shields the process from the console's Ctrl-C. It starts suspended, so that it has no child before openGroup.
+func newGroupAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP | windows.CREATE_SUSPENDED}
 }
 

@@ -103,9 +103,9 @@ func sizeOf(path string) (int64, error) {
 
 // readPart returns the bytes of a file from an offset on, most bytes at most. Mostly there are none, and asking for the size costs less
 // than opening the file.
-func readPart(path string, offset, most int64) ([]byte, error) {
+func readPart(path string, offset, maxBytes int64) ([]byte, error) {
 	size, err := sizeOf(path)
-	if err != nil || offset < 0 || offset >= size || most <= 0 {
+	if err != nil || offset < 0 || offset >= size || maxBytes <= 0 {
 		return nil, err
 	}
 	f, err := os.Open(path)
@@ -113,7 +113,7 @@ func readPart(path string, offset, most int64) ([]byte, error) {
 		return nil, err
 	}
 	defer func() { _ = f.Close() }() // opened for reading
-	b := make([]byte, min(most, size-offset))
+	b := make([]byte, min(maxBytes, size-offset))
 	n, err := f.ReadAt(b, offset)
 	if errors.Is(err, io.EOF) {
 		err = nil

@@ -31,6 +31,7 @@ func (s *LogSample) Extend(file io.WriterAt, dir string, stream Stream, to int64
 			break
 		}
 		kept := s.Append(nil, text)
+		// Compatibility: needed for releases up to 59b84696.
 		if slices.Contains(kept, 0) { // a released worker has freed this part
 			kept, s.Thinned = slices.DeleteFunc(kept, func(c byte) bool { return c == 0 }), true
 		}

@@ -16,7 +16,7 @@ func messageLines(text string) []string {
 	lines := strings.FieldsFunc(string(scrape.PlainText([]byte(text))), func(r rune) bool { return r == '\n' || r == '\r' })
 	isGroup := strings.Contains(text, "Exception Group Traceback")
 	for i, line := range lines {
-		lines[i] = rank().ReplaceAllString(cut(line, longest), "")
+		lines[i] = processPrefix().ReplaceAllString(truncateMiddle(line, longest), "")
 		if isGroup {
 			lines[i] = groupMember().ReplaceAllString(lines[i], "")
 		}
@@ -25,21 +25,21 @@ func messageLines(text string) []string {
 	if !strings.Contains(text, "╭") {
 		return lines
 	}
-	return unframed(lines)
+	return stripRichFrames(lines)
 }
 
 var (
-	// rank matches what launchers of several processes put before each line: [rank0]:, (train pid=12), [1/start (pid 12)], [1,0]<stderr>:
-	rank = lazyregexp.New(`^(?:\[rank\d+\]:|\([^()]*\bpid=\d+[^()]*\)|[-\d:. ]*\[[^\[\]]*\(pid \d+\)\]|\[\d+,\d+\]<std\w+>:) ?`)
+	// processPrefix matches what launchers of several processes put before each line: [rank0]:, (train pid=12), [1/start (pid 12)], [1,0]<stderr>:
+	processPrefix = lazyregexp.New(`^(?:\[rank\d+\]:|\([^()]*\bpid=\d+[^()]*\)|[-\d:. ]*\[[^\[\]]*\(pid \d+\)\]|\[\d+,\d+\]<std\w+>:) ?`)
 	// groupMember matches what Python draws before the lines of an exception group, and between its members.
 	groupMember = lazyregexp.New(`^ +(?:\| ?|\+-[-+ \d]*$)+`)
 	frameTop    = lazyregexp.New(`^\s*╭─+ (.*?) ─*(?:╮|$)`)
 )
 
-// unframed returns lines without the frames that rich draws. A message in a frame becomes one line that
+// stripRichFrames returns lines without the frames that rich draws. A message in a frame becomes one line that
 // begins with the frame's title. The text behind a framed traceback becomes one line, too, because rich
 // wraps it.
-func unframed(lines []string) []string {
+func stripRichFrames(lines []string) []string {
 	var out []string
 	const (
 		none = iota
@@ -61,14 +61,14 @@ func unframed(lines []string) []string {
 		case strings.HasPrefix(trimmed, "╰"):
 			in = none
 		case in == message:
-			out[len(out)-1] += " " + framed(trimmed)
+			out[len(out)-1] += " " + frameContent(trimmed)
 		case in == frames:
-			out = append(out, "  "+framed(trimmed))
-		case in == exception && !indented(out[len(out)-1]) && !chains(line) && !afterError().MatchString(line):
+			out = append(out, "  "+frameContent(trimmed))
+		case in == exception && !isIndented(out[len(out)-1]) && !isExceptionChainLine(line) && !afterError().MatchString(line):
 			out[len(out)-1] = strings.TrimRight(out[len(out)-1], " ") + " " + trimmed
 		default:
 			out = append(out, line)
-			if chains(line) {
+			if isExceptionChainLine(line) {
 				in = none
 			}
 		}
@@ -76,4 +76,4 @@ func unframed(lines []string) []string {
 	return out
 }
 
-func framed(line string) string { return strings.TrimSpace(strings.Trim(line, "│")) }
+func frameContent(line string) string { return strings.TrimSpace(strings.Trim(line, "│")) }

@@ -14,12 +14,12 @@ import (
 // attempt started. Attempts that run at the same time in the worker's control group share
 // the count. So a higher count is evidence only together with a SIGKILL that we did not
 // send.
-type oomCounter struct{ before int64 }
+type oomCounter struct{ initialKills int64 }
 
 // Reading the count costs a noticeable part of starting a process. So attempts that start
 // within a second share an answer. A wrong verdict would take an OOM kill within that
 // second, and somebody else's SIGKILL later.
-const oomFresh = time.Second
+const oomCountValidity = time.Second
 
 var oomLast struct {
 	sync.Mutex
@@ -30,14 +30,14 @@ var oomLast struct {
 func newOOMCounter() oomCounter {
 	oomLast.Lock()
 	defer oomLast.Unlock()
-	if now := time.Now(); oomLast.asked.IsZero() || now.Sub(oomLast.asked) > oomFresh {
+	if now := time.Now(); oomLast.asked.IsZero() || now.Sub(oomLast.asked) > oomCountValidity {
 		oomLast.asked, oomLast.kills = now, oomKills()
 	}
-	return oomCounter{before: oomLast.kills}
+	return oomCounter{initialKills: oomLast.kills}
 }
 
-// grown reports whether the kernel has killed a process for lack of memory since then.
-func (c oomCounter) grown() bool { return oomKills() > c.before }
+// hasGrown reports whether the kernel has killed a process for lack of memory since then.
+func (c oomCounter) hasGrown() bool { return oomKills() > c.initialKills }
 
 // oomKills reads the count: of the worker's control group, or of the whole machine.
 func oomKills() int64 {

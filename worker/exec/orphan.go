@@ -29,7 +29,7 @@ type processFile struct {
 func processPath(attemptDir string) string { return filepath.Join(attemptDir, "process.json") }
 
 func writeProcessFile(attemptDir string, pid int, started time.Time, argv []string) error {
-	b, err := json.Marshal(processFile{PID: pid, Started: started, Argv: argv, Birth: birth(pid), Place: Place(attemptDir)})
+	b, err := json.Marshal(processFile{PID: pid, Started: started, Argv: argv, Birth: processIdentity(pid), Place: Place(attemptDir)})
 	if err == nil { // atomically: a reader sees all of the file, or none
 		err = fileio.Replace(processPath(attemptDir), append(b, '\n'))
 	}
@@ -54,25 +54,25 @@ func Unnote(dir string) { _ = os.Remove(processPath(dir)) }
 // does nothing either where the system cannot distinguish a process from a later one with
 // the same number.
 func KillOrphan(attemptDir string) (bool, error) {
-	killed, err := killNoted(attemptDir)
+	killed, err := killRecordedProcess(attemptDir)
 	return killDescendants(attemptDir) || killed, err
 }
 
-// killNoted ends the group of the process in the process file.
-func killNoted(attemptDir string) (bool, error) {
-	var note processFile
-	if err := fileio.ReadJSON(processPath(attemptDir), &note); errors.Is(err, fs.ErrNotExist) {
+// killRecordedProcess ends the group of the process in the process file.
+func killRecordedProcess(attemptDir string) (bool, error) {
+	var recorded processFile
+	if err := fileio.ReadJSON(processPath(attemptDir), &recorded); errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	} else if err != nil {
 		return false, fmt.Errorf("look for an orphan: %w", err)
 	}
-	if !note.isRunningIn(attemptDir) {
+	if !recorded.isRunningIn(attemptDir) {
 		Unnote(attemptDir)
 		return false, nil
 	}
-	leader, err := os.FindProcess(note.PID)
+	leader, err := os.FindProcess(recorded.PID)
 	if err != nil {
-		return false, fmt.Errorf("kill the orphaned process %d: %w", note.PID, err)
+		return false, fmt.Errorf("kill the orphaned process %d: %w", recorded.PID, err)
 	}
 	killGroup(leader)
 	_ = leader.Release() // it is no child of ours to wait for
@@ -82,6 +82,6 @@ func killNoted(attemptDir string) (bool, error) {
 
 // isRunningIn reports whether the recorded process still exists, and belongs to this directory instead of the original of a copy.
 func (f processFile) isRunningIn(attemptDir string) bool {
-	isRunning := f.PID > 1 && f.Birth != "" && f.Birth == birth(f.PID)
+	isRunning := f.PID > 1 && f.Birth != "" && f.Birth == processIdentity(f.PID)
 	return isRunning && (f.Place == "" || f.Place == Place(attemptDir))
 }

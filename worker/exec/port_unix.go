@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// portFree reports whether a program could listen on a port, on all of the machine's addresses. It
+// isPortFree reports whether a program could listen on a port, on all of the machine's addresses. It
 // uses system calls, as a listener of package net may take as long as a short trial.
-func portFree(port int) bool {
+func isPortFree(port int) bool {
 	syscall.ForkLock.RLock() // a trainer that starts meanwhile must not inherit the port
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM, 0)
 	if err == nil {

@@ -52,9 +52,9 @@ func readStat(pid int) (procStat, bool) {
 	return st, true
 }
 
-// birth identifies a process beyond its number: the machine's boot and the clock tick at
+// processIdentity identifies a process beyond its number: the machine's boot and the clock tick at
 // which it started. Empty for one that does not exist or has ended.
-func birth(pid int) string {
+func processIdentity(pid int) string {
 	st, ok := readStat(pid)
 	if !ok || st.zombie {
 		return ""
@@ -83,9 +83,9 @@ var bootID = sync.OnceValue(func() string {
 	return strings.TrimSpace(string(b))
 })
 
-// onlyZombies reports whether a group that exists has only zombies left. The first process
+// hasOnlyZombies reports whether a group that exists has only zombies left. The first process
 // of a container often reaps orphans late, or never, so it makes no sense to wait for that.
-func onlyZombies(group int) bool {
+func hasOnlyZombies(group int) bool {
 	list := pids()
 	if len(list) == 0 {
 		return false // the list could not be read: there is always pid 1

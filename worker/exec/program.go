@@ -21,45 +21,45 @@ type program struct {
 	note string   // what was replaced; empty where nothing was
 }
 
-// found is the last program that was found in a search path. The trials of a sweep ask for the same
+// lastLookup is the last program that was found in a search path. The trials of a sweep ask for the same
 // program, and searching the path is a good part of a short trial's cost. An entry is valid for a
 // second, so a program that is installed earlier in the path is soon noticed.
-var found struct {
+var lastLookup struct {
 	sync.Mutex
 	name, dir, path string // what was asked
 	file            string
 	at              time.Time
 }
 
-// search is lookProgram, but it knows the last answer.
-func search(name, dir, path string) (file string, err error) {
-	found.Lock()
-	defer found.Unlock()
-	if found.name == name && found.dir == dir && found.path == path && time.Since(found.at) < time.Second && executable(found.file) == nil {
-		return found.file, nil
+// lookProgramCached is lookProgram, but it knows the last answer.
+func lookProgramCached(name, dir, path string) (file string, err error) {
+	lastLookup.Lock()
+	defer lastLookup.Unlock()
+	if lastLookup.name == name && lastLookup.dir == dir && lastLookup.path == path && time.Since(lastLookup.at) < time.Second && checkExecutable(lastLookup.file) == nil {
+		return lastLookup.file, nil
 	}
 	if file, err = lookProgram(name, dir, path); err == nil {
-		found.name = name
-		found.dir = dir
-		found.path = path
-		found.file = file
-		found.at = time.Now()
+		lastLookup.name = name
+		lastLookup.dir = dir
+		lastLookup.path = path
+		lastLookup.file = file
+		lastLookup.at = time.Now()
 	}
 	return file, err
 }
 
-// find looks the command's program up in the search path of the trainer's environment,
+// findProgram looks the command's program up in the search path of the trainer's environment,
 // then in dir. /usr/bin/env, which W&B's commands begin with, is skipped: it would only
 // repeat this look-up, and a missing interpreter should be noticed before anything starts.
 // If there is no python, python3 is run instead: ${interpreter} stands for python, and many
 // systems have only python3.
-func find(argv []string, dir, path string) (program, error) {
+func findProgram(argv []string, dir, path string) (program, error) {
 	p := program{argv: argv}
-	if filepath.Base(argv[0]) == "env" && len(argv) > 1 && plainName(argv[1]) {
+	if filepath.Base(argv[0]) == "env" && len(argv) > 1 && isProgramName(argv[1]) {
 		p.argv = argv[1:]
 	}
 	var err error
-	p.path, err = search(p.argv[0], dir, path)
+	p.path, err = lookProgramCached(p.argv[0], dir, path)
 	if err != nil && p.argv[0] == "python" {
 		if python3, err3 := lookProgram("python3", dir, path); err3 == nil {
 			p.note = "python is not installed on this machine; using python3"
@@ -70,9 +70,9 @@ func find(argv []string, dir, path string) (program, error) {
 	return p, err
 }
 
-// plainName reports whether env would take the argument for a program to be found in
+// isProgramName reports whether env would take the argument for a program to be found in
 // PATH, rather than an option, a variable or a path.
-func plainName(arg string) bool {
+func isProgramName(arg string) bool {
 	return arg != "" && !strings.HasPrefix(arg, "-") && !strings.ContainsAny(arg, "=/\\")
 }
 
@@ -91,11 +91,11 @@ func lookProgram(name, dir, path string) (string, error) {
 		}
 	}
 	for _, d := range filepath.SplitList(path) {
-		if file := filepath.Join(d, name); filepath.IsAbs(d) && executable(file) == nil { // the meaning of others depends on the working directory
+		if file := filepath.Join(d, name); filepath.IsAbs(d) && checkExecutable(file) == nil { // the meaning of others depends on the working directory
 			return file, nil
 		}
 	}
-	err := executable(file)
+	err := checkExecutable(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("%w: program %q not found; looked %s", ErrSpec, name, looked)
 	} else if err != nil {
@@ -104,8 +104,8 @@ func lookProgram(name, dir, path string) (string, error) {
 	return file, nil
 }
 
-// executable returns nil for a file that may be run.
-func executable(file string) error {
+// checkExecutable returns nil for a file that may be run.
+func checkExecutable(file string) error {
 	st, err := os.Stat(file)
 	switch {
 	case err != nil:

@@ -24,12 +24,12 @@ func AsOutput(name, content string) (text string, isJSON bool) {
 	var b strings.Builder
 	for _, row := range append([][]string{table.Names}, table.Rows...) {
 		for i, cell := range row {
-			row[i] = inCell.Replace(cell)
+			row[i] = cellEscaper.Replace(cell)
 		}
 		b.WriteString(strings.Join(row, ",") + "\n")
 	}
 	return b.String(), false
 }
 
-// inCell replaces the characters that would end a cell of a printed table.
-var inCell = strings.NewReplacer(",", ";", "\n", " ", "\t", " ", "|", "/", "=", ":")
+// cellEscaper replaces the characters that would end a cell of a printed table.
+var cellEscaper = strings.NewReplacer(",", ";", "\n", " ", "\t", " ", "|", "/", "=", ":")

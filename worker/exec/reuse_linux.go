@@ -14,21 +14,21 @@ func Reusable(attemptDir, name string) bool {
 	switch path {
 	case ParamsFile(attemptDir), ConfigFile(attemptDir):
 		var st unix.Stat_t
-		return unix.Lstat(path, &st) == nil && overwritable(&st)
+		return unix.Lstat(path, &st) == nil && isOverwritable(&st)
 	case logFile(attemptDir, Stdout), logFile(attemptDir, Stderr):
-		return unused(path)
+		return isEmptyAndClosed(path)
 	}
 	return false
 }
 
-// unused reports whether an output file is empty and no process has it open for writing. It is false where the system cannot tell.
-func unused(file string) bool {
+// isEmptyAndClosed reports whether an output file is empty and no process has it open for writing. It is false where the system cannot tell.
+func isEmptyAndClosed(file string) bool {
 	st, err := statUnwritten(file)
-	return err == nil && overwritable(&st) && st.Size == 0
+	return err == nil && isOverwritable(&st) && st.Size == 0
 }
 
-// overwritable reports whether a file is a regular one that the next attempt can write without changing any other path.
-func overwritable(st *unix.Stat_t) bool {
+// isOverwritable reports whether a file is a regular one that the next attempt can write without changing any other path.
+func isOverwritable(st *unix.Stat_t) bool {
 	return st.Mode&unix.S_IFMT == unix.S_IFREG && st.Mode&0o600 == 0o600 && st.Nlink == 1
 }
 

@@ -24,15 +24,15 @@ type seat struct{ slot, port int }
 // number stays below the worker's number of slots.
 var seats struct {
 	sync.Mutex
-	all  []place
+	all  []seatState
 	next int // the port to try next
 }
 
-// place is the state of a seat, taken or free.
-type place struct {
-	taken bool
-	port  int       // 0 for none
-	tried time.Time // when the port was seen to be free; zero if somebody may have used it since
+// seatState is the state of a seat, taken or free.
+type seatState struct {
+	taken     bool
+	port      int       // 0 for none
+	checkedAt time.Time // when the port was seen to be free; zero if somebody may have used it since
 }
 
 // The ports lie below the range that systems use for outgoing connections. They are assigned in
@@ -42,12 +42,12 @@ const (
 	lastPort  = 32_000
 )
 
-// portGood is how long a port that no attempt has used counts as free without another check.
-const portGood = time.Second
+// portCheckValidity is how long a port that no attempt has used counts as free without another check.
+const portCheckValidity = time.Second
 
-// portUnused is how long a silent attempt must have run to have used its port. In less time no program
+// minPortUseTime is how long a silent attempt must have run to have used its port. In less time no program
 // can start, listen and accept a connection.
-const portUnused = 20 * time.Millisecond
+const minPortUseTime = 20 * time.Millisecond
 
 // Seat takes a seat for the command. It returns the command with the seat's slot and port filled
 // in, and a function that frees the seat when the attempt has ended. The function's argument says
@@ -57,21 +57,21 @@ func (c Command) Seat(base []string) (Command, func(usedPort bool)) {
 	s := takeSeat()
 	slot := strconv.Itoa(s.slot)
 	c.Seated = true
-	c.Argv = replaceMark(c.Argv, slot)
+	c.Argv = replaceSlotMark(c.Argv, slot)
 	own := []string{protocol.EnvSlot + "=" + slot}
 	if s.port > 0 {
 		port := strconv.Itoa(s.port)
 		own = append(own, protocol.EnvPort+"="+port)
-		if master := "MASTER_PORT="; !defines(base, master) && !defines(c.Env, master) {
+		if master := "MASTER_PORT="; !definesVariable(base, master) && !definesVariable(c.Env, master) {
 			own = append(own, master+port)
 		}
 	}
-	c.Env = append(own, replaceMark(c.Env, slot)...)
-	return c, s.leave
+	c.Env = append(own, replaceSlotMark(c.Env, slot)...)
+	return c, s.release
 }
 
-// replaceMark returns words with the slot's number in them.
-func replaceMark(words []string, slot string) []string {
+// replaceSlotMark returns words with the slot's number in them.
+func replaceSlotMark(words []string, slot string) []string {
 	if !slices.ContainsFunc(words, func(w string) bool { return strings.Contains(w, SlotMark) }) {
 		return words
 	}
@@ -85,17 +85,17 @@ func replaceMark(words []string, slot string) []string {
 func takeSeat() seat {
 	seats.Lock()
 	defer seats.Unlock()
-	slot := slices.IndexFunc(seats.all, func(p place) bool { return !p.taken })
+	slot := slices.IndexFunc(seats.all, func(p seatState) bool { return !p.taken })
 	if slot < 0 {
 		slot = len(seats.all)
-		seats.all = append(seats.all, place{})
+		seats.all = append(seats.all, seatState{})
 	}
 	p := &seats.all[slot]
 	p.taken = true
-	if time.Since(p.tried) < portGood {
+	if time.Since(p.checkedAt) < portCheckValidity {
 		return seat{slot, p.port}
 	}
-	p.port, p.tried = freePort(), time.Now()
+	p.port, p.checkedAt = freePort(), time.Now()
 	return seat{slot, p.port}
 }
 
@@ -111,20 +111,20 @@ func freePort() int {
 		if seats.next >= lastPort {
 			seats.next = firstPort
 		}
-		had := func(p place) bool { return p.port == seats.next }
-		if !slices.ContainsFunc(seats.all, had) && portFree(seats.next) {
+		had := func(p seatState) bool { return p.port == seats.next }
+		if !slices.ContainsFunc(seats.all, had) && isPortFree(seats.next) {
 			return seats.next
 		}
 	}
 	return 0
 }
 
-func (s seat) leave(usedPort bool) {
+func (s seat) release(usedPort bool) {
 	seats.Lock()
 	defer seats.Unlock()
 	p := &seats.all[s.slot]
 	p.taken = false
 	if usedPort {
-		p.tried = time.Time{}
+		p.checkedAt = time.Time{}
 	}
 }

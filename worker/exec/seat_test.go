@@ -10,7 +10,7 @@ func TestPortsThatWereUsedAreNotGivenAgain(t *testing.T) {
 		if s.port == 0 {
 			t.Fatal("there is no port")
 		}
-		s.leave(usedPort)
+		s.release(usedPort)
 		return s.port
 	}
 	first := port(false)

@@ -14,11 +14,11 @@ import (
 // lasted a while and its output is still open for writing, strays may be left. A process that
 // left the group and closed the output, of an attempt that exited on its own, meant to stay.
 
-// clearStrays ends the attempt's processes that left its group: with SIGTERM, and with SIGKILL at
+// terminateEscapedProcesses ends the attempt's processes that left its group: with SIGTERM, and with SIGKILL at
 // the deadline.
-func (p *Process) clearStrays(stopped bool, deadline time.Time) {
+func (p *Process) terminateEscapedProcesses(stopped bool, deadline time.Time) {
 	dir := p.cmd.AttemptDir
-	if !stopped && !(time.Since(p.started) >= processFileDelay && outputHeld(dir)) {
+	if !stopped && !(time.Since(p.startTime) >= processFileDelay && isOutputOpen(dir)) {
 		return
 	}
 	told := map[int]bool{}
@@ -42,10 +42,10 @@ func (p *Process) clearStrays(stopped bool, deadline time.Time) {
 	}
 }
 
-// outputHeld reports whether somebody has the attempt's output open for writing. Some file systems (NFS,
+// isOutputOpen reports whether somebody has the attempt's output open for writing. Some file systems (NFS,
 // SMB) refuse every lease, as if somebody wrote. There the file of parameters, to which nobody writes,
 // seems written, too.
-func outputHeld(dir string) bool {
+func isOutputOpen(dir string) bool {
 	return (openForWriting(logFile(dir, Stdout)) || openForWriting(logFile(dir, Stderr))) && !openForWriting(ParamsFile(dir))
 }
 

@@ -13,8 +13,8 @@ func exitStatus(state *os.ProcessState) (code int, signal string) {
 	return state.ExitCode(), ""
 }
 
-// portFree reports whether a program could listen on a port.
-func portFree(port int) bool {
+// isPortFree reports whether a program could listen on a port.
+func isPortFree(port int) bool {
 	l, err := net.Listen("tcp", ":"+strconv.Itoa(port))
 	return err == nil && l.Close() == nil
 }

@@ -270,7 +270,7 @@ func TestLoggedPoints(t *testing.T) {
 }
 
 // A worker of an earlier version saved its position with a form for each metric, and knew no kinds.
-func TestAnAttemptGoesOnFromAnEarlierVersionsPosition(t *testing.T) {
+func TestAnAttemptResumesFromAnEarlierVersionsPosition(t *testing.T) {
 	dir := t.TempDir()
 	appendTo(t, filepath.Join(dir, "stdout"), "loss=2\nloss=1\nloss=0.5\n")
 	var at exec.Position

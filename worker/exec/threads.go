@@ -11,17 +11,17 @@ import (
 // a container with a limit it sees many more cores than it may use.
 var threadVars = []string{"OMP_NUM_THREADS", "MKL_NUM_THREADS", "OPENBLAS_NUM_THREADS", "BLIS_NUM_THREADS", "VECLIB_MAXIMUM_THREADS", "NUMEXPR_NUM_THREADS"}
 
-// threads returns threadVars for a trial with so many cores. Variables that are set already stay, in
+// threadEnv returns threadVars for a trial with so many cores. Variables that are set already stay, in
 // the worker's environment or in the trial's, which is given. Whoever has set the first variable has
 // decided for all libraries.
-func threads(cpus int, given []string) (env []string) {
+func threadEnv(cpus int, given []string) (env []string) {
 	if cpus <= 0 || cpus >= runtime.NumCPU() {
 		return nil // the libraries' own choice is better: they distinguish cores from hardware threads
 	}
 	for i, name := range threadVars {
 		_, inherited := os.LookupEnv(name)
 		entry := name + "=" + strconv.Itoa(cpus)
-		switch set := inherited || defines(given, entry); {
+		switch set := inherited || definesVariable(given, entry); {
 		case set && i == 0:
 			return nil
 		case !set:

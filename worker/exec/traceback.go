@@ -9,15 +9,15 @@ import (
 
 const traceback = "Traceback (most recent call last):"
 
-// raised is an exception with its traceback.
-type raised struct {
-	from, at, end int  // the traceback, the line that names the exception, and the end of its message
-	chained       bool // it was caused by the exception before, or raised while that was handled
-	nonFatal      bool // the program did not die of it
+// raisedException is an exception with its traceback.
+type raisedException struct {
+	start, nameLine, end int  // the traceback, the line that names the exception, and the end of its message
+	chained              bool // it was caused by the exception before, or raised while that was handled
+	nonFatal             bool // the program did not die of it
 }
 
-// chains reports whether a line says that the next exception follows from the one before.
-func chains(line string) bool {
+// isExceptionChainLine reports whether a line says that the next exception follows from the one before.
+func isExceptionChainLine(line string) bool {
 	return strings.HasPrefix(line, "During handling of the above exception") || strings.HasPrefix(line, "The above exception was the direct cause")
 }
 
@@ -26,29 +26,29 @@ func chains(line string) bool {
 // exception led to the last.
 func pythonException(lines []string) (cause, bool) {
 	all := exceptions(lines)
-	died := -1
+	fatal := -1
 	for i, r := range all {
-		if !r.nonFatal || died < 0 || all[died].nonFatal {
-			died = i
+		if !r.nonFatal || fatal < 0 || all[fatal].nonFatal {
+			fatal = i
 		}
 	}
-	if died < 0 {
+	if fatal < 0 {
 		return cause{}, false
 	}
-	r := all[died]
-	said := lines[r.at:r.end]
-	if last := lastOwnLine(said); last > 0 && plainError().MatchString(said[last]) {
+	r := all[fatal]
+	message := lines[r.nameLine:r.end]
+	if last := lastProgramLine(message); last > 0 && plainError().MatchString(message[last]) {
 		return cause{}, false // the program continued after that exception, and ended for another reason
 	}
-	if launcherFailed().MatchString(said[0]) {
-		if c, ok := errorIn(lines[:r.from]); ok {
+	if launcherFailed().MatchString(message[0]) {
+		if c, ok := lastErrorIn(lines[:r.start]); ok {
 			return c, true // what the launched program said
 		}
 	}
 	var text []string
-	for i := died; ; i-- {
-		for _, line := range lines[all[i].at:all[i].end] {
-			if !indented(line) {
+	for i := fatal; ; i-- {
+		for _, line := range lines[all[i].nameLine:all[i].end] {
+			if !isIndented(line) {
 				text = append(text, line)
 			}
 		}
@@ -56,14 +56,14 @@ func pythonException(lines []string) (cause, bool) {
 			break
 		}
 	}
-	line := whole(said, 0)
-	if i := quotedException(said); i > 0 {
-		line = whole(said, i)
+	line := lineWithContinuation(message, 0)
+	if i := quotedException(message); i > 0 {
+		line = lineWithContinuation(message, i)
 	}
-	if name, _, speaks := strings.Cut(said[0], ":"); !speaks {
-		line += sourceOf(lines[r.from:r.at])
-	} else if slices.ContainsFunc(said, childFailed().MatchString) { // the message is a compiler's output
-		if c, ok := errorIn(said[1:]); ok {
+	if name, _, hasMessage := strings.Cut(message[0], ":"); !hasMessage {
+		line += failedAssertion(lines[r.start:r.nameLine])
+	} else if slices.ContainsFunc(message, childFailed().MatchString) { // the message is a compiler's output
+		if c, ok := lastErrorIn(message[1:]); ok {
 			line = oneLine(name + ": " + c.line)
 		}
 	}
@@ -72,9 +72,9 @@ func pythonException(lines []string) (cause, bool) {
 
 // quotedException returns the index of the exception that a message quotes with its traceback, as notebooks print it; 0 for
 // none.
-func quotedException(said []string) int {
+func quotedException(message []string) int {
 	found, name := 0, ""
-	for i, line := range said {
+	for i, line := range message {
 		if title, is := strings.CutSuffix(line, " "+strings.TrimSuffix(traceback, ":")); is {
 			name = strings.TrimSpace(title)
 		}
@@ -86,26 +86,26 @@ func quotedException(said []string) int {
 }
 
 // exceptions finds all tracebacks.
-func exceptions(lines []string) (all []raised) {
+func exceptions(lines []string) (all []raisedException) {
 	for i, line := range lines {
 		if strings.TrimPrefix(line, "Original ") != traceback { // PyTorch quotes the exception of a data loader's process
 			continue
 		}
 		before := lines[max(0, i-1)]
-		r := raised{
-			from: i, at: i + 1, end: len(lines),
-			chained:  len(all) > 0 && chains(before),
+		r := raisedException{
+			start: i, nameLine: i + 1, end: len(lines),
+			chained:  len(all) > 0 && isExceptionChainLine(before),
 			nonFatal: strings.HasPrefix(before, "Exception ignored in") || strings.HasPrefix(before, "Exception in thread"),
 		}
-		flat := r.at < len(lines) && strings.HasPrefix(lines[r.at], "File ") // some launchers take the indentation away
-		isFrame := func(line string) bool { return indented(line) || (flat && !exception().MatchString(line)) }
-		for r.at < len(lines) && isFrame(lines[r.at]) {
-			r.at++
+		flat := r.nameLine < len(lines) && strings.HasPrefix(lines[r.nameLine], "File ") // some launchers take the indentation away
+		isFrame := func(line string) bool { return isIndented(line) || (flat && !exception().MatchString(line)) }
+		for r.nameLine < len(lines) && isFrame(lines[r.nameLine]) {
+			r.nameLine++
 		}
-		if r.at == len(lines) {
+		if r.nameLine == len(lines) {
 			break // it was cut off
 		}
-		r.nonFatal = r.nonFatal || launcherFailed().MatchString(lines[r.at])
+		r.nonFatal = r.nonFatal || launcherFailed().MatchString(lines[r.nameLine])
 		if len(all) > 0 {
 			all[len(all)-1].end = i
 		}
@@ -114,8 +114,8 @@ func exceptions(lines []string) (all []raised) {
 	return all
 }
 
-// sourceOf returns the assertion that failed, for an exception that says nothing itself.
-func sourceOf(frames []string) string {
+// failedAssertion returns the assertion that failed, for an exception that says nothing itself.
+func failedAssertion(frames []string) string {
 	for _, line := range slices.Backward(frames) {
 		if source := assertion().FindString(line); source != "" {
 			return oneLine(": " + source)
@@ -124,7 +124,7 @@ func sourceOf(frames []string) string {
 	return ""
 }
 
-func indented(line string) bool { return line[0] == ' ' || line[0] == '\t' }
+func isIndented(line string) bool { return line[0] == ' ' || line[0] == '\t' }
 
 var (
 	assertion = lazyregexp.New(`\bassert\b.*`)

@@ -28,11 +28,11 @@ const EnvPlace = "SWATH_KEEPER_PLACE"
 // envBound tells a keeper that it ends with its agent.
 const envBound = "SWATH_KEEPER_BOUND"
 
-// envLinger shortens Linger, for tests.
+// envLinger shortens IdleTimeout, for tests.
 const envLinger = "SWATH_KEEPER_LINGER"
 
-// ready is what a keeper prints when agents may connect.
-const ready = "ready"
+// readyLine is what a keeper prints when agents may connect.
+const readyLine = "ready"
 
 // timeout is how long a keeper may take to start, to answer, and to end.
 var timeout = 10 * time.Second // shorter in tests
@@ -44,16 +44,16 @@ var errOtherProtocol = errors.New("it was started by another version of swath, a
 
 // Client is the agent's side of a keeper. Its methods may be called by any goroutine.
 type Client struct {
-	conn   *conn
-	gone   chan struct{} // closed when the connection has ended
-	seats  bool
-	reaped chan struct{} // closed when the keeper has been waited for; nil if it is no child
+	conn         *conn
+	connClosed   chan struct{} // closed when the connection has ended
+	assignsSeats bool
+	keeperReaped chan struct{} // closed when the keeper has been waited for; nil if it is no child
 
-	mu      sync.Mutex
-	procs   map[string]*Process // the attempts that have not ended, by key
-	forgets []string            // keys of attempts to forget, sent with the next message
-	leaving bool                // the agent itself closes the connection
-	over    bool                // the connection has ended: an attempt added now would never end
+	mu           sync.Mutex
+	procs        map[string]*Process // the attempts that have not ended, by key
+	keysToForget []string            // keys of attempts to forget, sent with the next message
+	leaving      bool                // the agent itself closes the connection
+	isClosed     bool                // the connection has ended: an attempt added now would never end
 }
 
 // Connect connects to the keeper that serves the place, and returns the attempts that it
@@ -66,7 +66,7 @@ func Connect(place string) (*Client, []Attempt, error) {
 		}
 		return nil, nil, fmt.Errorf("connect to the keeper in %s: %w", place, err)
 	}
-	c := &Client{conn: newConn(socket), gone: make(chan struct{}), procs: map[string]*Process{}}
+	c := &Client{conn: newConn(socket), connClosed: make(chan struct{}), procs: map[string]*Process{}}
 	dec := gob.NewDecoder(bufio.NewReaderSize(socket, bufferSize))
 	w, err := c.greet(dec)
 	if err != nil {
@@ -76,47 +76,47 @@ func Connect(place string) (*Client, []Attempt, error) {
 		}
 		return nil, nil, fmt.Errorf("connect to the keeper in %s: %w", place, err)
 	}
-	c.seats = w.Seats
-	for i := range w.Attempts { // before listen can receive their ends
+	c.assignsSeats = w.Seats
+	for i := range w.Attempts { // before receiveReplies can receive their ends
 		if a := &w.Attempts[i]; a.Outcome == nil {
 			a.process = newProcess(c, a.Key, a.Dir)
 			a.process.pid = a.PID
 			a.process.note = a.Note
-			a.process.began = a.Began
-			close(a.process.answered)
+			a.process.startTime = a.Began
+			close(a.process.startKnown)
 			c.procs[a.Key] = a.process
 		}
 	}
-	go c.listen(dec)
+	go c.receiveReplies(dec)
 	return c, w.Attempts, nil
 }
 
-func (c *Client) greet(dec *gob.Decoder) (welcome, error) {
+func (c *Client) greet(dec *gob.Decoder) (welcomeReply, error) {
 	if err := c.conn.socket.SetDeadline(time.Now().Add(timeout)); err != nil {
-		return welcome{}, err
+		return welcomeReply{}, err
 	}
-	if err := c.conn.send(request{Greet: &greet{protocol, exec.BaseEnv(), true}}); err != nil {
-		return welcome{}, err
+	if err := c.conn.send(request{Greet: &greetRequest{protocol, exec.BaseEnv(), true}}); err != nil {
+		return welcomeReply{}, err
 	}
 	var m reply
 	if err := dec.Decode(&m); err != nil {
-		return welcome{}, err
+		return welcomeReply{}, err
 	}
 	if m.Welcome == nil || m.Welcome.Protocol != protocol {
-		return welcome{}, errOtherProtocol
+		return welcomeReply{}, errOtherProtocol
 	}
 	return *m.Welcome, c.conn.socket.SetDeadline(time.Time{})
 }
 
 // Gone is closed when the keeper has died, or the connection to it has ended.
-func (c *Client) Gone() <-chan struct{} { return c.gone }
+func (c *Client) Gone() <-chan struct{} { return c.connClosed }
 
 // Start asks the keeper to start an attempt, which the key names. [Process.Begun] waits for the result. An error that wraps [ErrGone] says that the
 // keeper has died: another one may start the attempt.
 func (c *Client) Start(key string, record Record, cmd exec.Command) (*Process, error) {
 	p := newProcess(c, key, cmd.AttemptDir)
 	c.mu.Lock()
-	if c.over {
+	if c.isClosed {
 		defer c.mu.Unlock()
 		if c.leaving {
 			return nil, errors.New("start the script: the worker has disconnected from its keeper")
@@ -125,14 +125,15 @@ func (c *Client) Start(key string, record Record, cmd exec.Command) (*Process, e
 	}
 	c.procs[key] = p
 	c.mu.Unlock()
-	if !c.seats {
+	// Compatibility: needed for releases up to 026a5fd.
+	if !c.assignsSeats {
 		var leave func(bool)
 		cmd, leave = cmd.Seat(exec.BaseEnv())
 		go func() { <-p.done; leave(true) }()
 	}
-	m := c.withForgets(request{Start: &start{key, record, cmd}})
+	m := c.withKeysToForget(request{Start: &startRequest{key, record, cmd}})
 	if c.conn.send(m) != nil {
-		_ = c.conn.socket.Close() // then listen ends the attempt, whether it was begun or not
+		_ = c.conn.socket.Close() // then receiveReplies ends the attempt, whether it was begun or not
 	}
 	return p, nil
 }
@@ -140,31 +141,31 @@ func (c *Client) Start(key string, record Record, cmd exec.Command) (*Process, e
 // Forget tells the keeper, with the next message, that the end of an attempt is known.
 func (c *Client) Forget(key string) {
 	c.mu.Lock()
-	c.forgets = append(c.forgets, key)
-	n := len(c.forgets)
+	c.keysToForget = append(c.keysToForget, key)
+	n := len(c.keysToForget)
 	c.mu.Unlock()
 	const many = 64
 	if n >= many {
-		_ = c.tell(request{}) // a keeper that is gone has forgotten
+		_ = c.send(request{}) // a keeper that is gone has forgotten
 	}
 }
 
 // Drop kills an attempt whose end nobody needs to know.
 func (c *Client) Drop(key string) {
-	_ = c.tell(request{Kill: key, Forget: []string{key}}) // a keeper that is gone keeps nothing
+	_ = c.send(request{Kill: key, Forget: []string{key}}) // a keeper that is gone keeps nothing
 }
 
 // Quit tells the keeper to end, as nothing runs, and waits until it has.
 func (c *Client) Quit() error {
-	err := c.tell(request{Quit: true})
-	late := time.After(timeout)
-	for _, end := range []<-chan struct{}{c.gone, c.reaped} {
+	err := c.send(request{Quit: true})
+	deadline := time.After(timeout)
+	for _, end := range []<-chan struct{}{c.connClosed, c.keeperReaped} {
 		if end == nil {
 			continue
 		}
 		select {
 		case <-end:
-		case <-late:
+		case <-deadline:
 			c.Leave()
 			return errors.New("the keeper did not exit; one of its scripts may still be running")
 		}
@@ -182,24 +183,24 @@ func (c *Client) Leave() {
 	c.leaving = true
 	c.mu.Unlock()
 	_ = c.conn.socket.Close() // messages that were sent still arrive
-	<-c.gone
+	<-c.connClosed
 }
 
-// tell sends a request, together with the keys of attempts to forget.
-func (c *Client) tell(m request) error { return c.conn.send(c.withForgets(m)) }
+// send sends a request, together with the keys of attempts to forget.
+func (c *Client) send(m request) error { return c.conn.send(c.withKeysToForget(m)) }
 
-func (c *Client) withForgets(m request) request {
+func (c *Client) withKeysToForget(m request) request {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	m.Forget = append(m.Forget, c.forgets...)
-	c.forgets = nil
+	m.Forget = append(m.Forget, c.keysToForget...)
+	c.keysToForget = nil
 	return m
 }
 
-// listen handles the keeper's replies until the connection ends. If the keeper died, listen
+// receiveReplies handles the keeper's replies until the connection ends. If the keeper died, it
 // ends the trainers that still run, as nobody would learn how they end.
-func (c *Client) listen(dec *gob.Decoder) {
-	defer close(c.gone)
+func (c *Client) receiveReplies(dec *gob.Decoder) {
+	defer close(c.connClosed)
 	for {
 		var m reply
 		if err := dec.Decode(&m); err != nil {
@@ -207,18 +208,18 @@ func (c *Client) listen(dec *gob.Decoder) {
 		}
 		switch {
 		case m.Started != nil:
-			if p := c.find(m.Started.Key, false); p != nil {
+			if p := c.findProcess(m.Started.Key, false); p != nil {
 				p.setStarted(*m.Started)
-				close(p.answered)
+				close(p.startKnown)
 			}
 		case m.Refused != nil:
-			if p := c.find(m.Refused.Key, true); p != nil {
+			if p := c.findProcess(m.Refused.Key, true); p != nil {
 				p.end(m.Refused.Outcome, time.Now())
 			}
 		case m.Exited != nil:
-			if p := c.find(m.Exited.Key, true); p != nil {
+			if p := c.findProcess(m.Exited.Key, true); p != nil {
 				if s := m.Exited.Started; s != nil {
-					p.setStarted(*s) // Begun returns when the end is known, too
+					p.setStarted(*s) // AwaitStart returns when the end is known, too
 				}
 				p.silent = m.Exited.Silent
 				p.end(m.Exited.Outcome, m.Exited.Ended)
@@ -228,7 +229,7 @@ func (c *Client) listen(dec *gob.Decoder) {
 	_ = c.conn.socket.Close() // so that nobody waits to send
 	c.mu.Lock()
 	left, leaving := c.procs, c.leaving
-	c.procs, c.over = map[string]*Process{}, true
+	c.procs, c.isClosed = map[string]*Process{}, true
 	c.mu.Unlock()
 	for _, p := range left {
 		if leaving {
@@ -243,8 +244,8 @@ func (c *Client) listen(dec *gob.Decoder) {
 	}
 }
 
-// find returns the process of a key; ended also removes it from the client's list.
-func (c *Client) find(key string, ended bool) *Process {
+// findProcess returns the process of a key; ended also removes it from the client's list.
+func (c *Client) findProcess(key string, ended bool) *Process {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.procs[key]
@@ -256,32 +257,32 @@ func (c *Client) find(key string, ended bool) *Process {
 
 // Process is an attempt that the keeper runs, or ran.
 type Process struct {
-	client   *Client
-	key, dir string
-	answered chan struct{} // closed when pid, note and began are set, unless done is closed at the same time
-	pid      int
-	note     string
-	how      string
-	began    time.Time     // zero if the keeper does not tell
-	silent   bool          // the attempt wrote nothing; false if the keeper does not tell
-	done     chan struct{} // closed when outcome and ended are set
-	outcome  sweeps.Outcome
-	ended    time.Time
+	client      *Client
+	key, dir    string
+	startKnown  chan struct{} // closed when pid, note and startTime are set, unless done is closed at the same time
+	pid         int
+	note        string
+	startMethod string
+	startTime   time.Time     // zero if the keeper does not tell
+	silent      bool          // the attempt wrote nothing; false if the keeper does not tell
+	done        chan struct{} // closed when outcome and endTime are set
+	outcome     sweeps.Outcome
+	endTime     time.Time
 }
 
 func newProcess(c *Client, key, dir string) *Process {
-	return &Process{client: c, key: key, dir: dir, answered: make(chan struct{}), done: make(chan struct{})}
+	return &Process{client: c, key: key, dir: dir, startKnown: make(chan struct{}), done: make(chan struct{})}
 }
 
-func (p *Process) setStarted(s started) {
+func (p *Process) setStarted(s startedReply) {
 	p.pid = s.PID
 	p.note = s.Note
-	p.how = s.How
-	p.began = s.Began
+	p.startMethod = s.How
+	p.startTime = s.Began
 }
 
 func (p *Process) end(outcome sweeps.Outcome, ended time.Time) {
-	p.outcome, p.ended = outcome, ended
+	p.outcome, p.endTime = outcome, ended
 	close(p.done)
 }
 
@@ -290,32 +291,32 @@ func (p *Process) Pid() int { return p.pid }
 
 // Started is when the process was started; zero if the keeper, of an earlier version, does not
 // tell.
-func (p *Process) Started() time.Time { return p.began }
+func (p *Process) Started() time.Time { return p.startTime }
 
 // Note tells users where the started program differs from the spec's; mostly empty.
 func (p *Process) Note() string { return p.note }
 
 // How says in which way the process was started, as [exec.Process.How] does; empty for an attempt that was adopted.
-func (p *Process) How() string { return p.how }
+func (p *Process) How() string { return p.startMethod }
 
 // Begun waits until the attempt runs. An error says why the attempt was not started, like
 // that of [exec.Command.Start].
 func (p *Process) Begun() error {
 	select {
-	case <-p.answered:
+	case <-p.startKnown:
 		return nil
 	case <-p.done:
 	}
 	if p.pid != 0 { // the attempt ran, and has ended already
 		return nil
 	}
-	return refusal{p.outcome}
+	return startError{p.outcome}
 }
 
 // Wait waits for the attempt's end and returns how it ended and when.
 func (p *Process) Wait() (sweeps.Outcome, time.Time) {
 	<-p.done
-	return p.outcome, p.ended
+	return p.outcome, p.endTime
 }
 
 // Done is closed when the attempt's end is known.
@@ -330,8 +331,8 @@ func (p *Process) Silent() bool {
 // Stop asks the attempt to end, as [exec.Process.Stop] does.
 func (p *Process) Stop(class sweeps.Class, message string) {
 	// A keeper that is gone has no attempts that run.
-	_ = p.client.tell(request{Stop: &stop{p.key, class, message}})
+	_ = p.client.send(request{Stop: &stopRequest{p.key, class, message}})
 }
 
 // Kill sends SIGKILL to the attempt's group, as [exec.Process.Kill] does.
-func (p *Process) Kill() { _ = p.client.tell(request{Kill: p.key}) }
+func (p *Process) Kill() { _ = p.client.send(request{Kill: p.key}) }

@@ -34,7 +34,7 @@
 //     lost only if both processes die within that delay, and then the attempt counts as
 //     lost.
 //   - A keeper ends when it is told to and nothing runs. It also ends when nothing runs and
-//     no agent came for [Linger]. When no agent came for [Abandon], it ends its trainers,
+//     no agent came for [IdleTimeout]. When no agent came for [AbandonTimeout], it ends its trainers,
 //     too: their trials were given to other workers long ago.
 //   - The keeper of a scheduler's job is bound to its agent: when the agent dies, the keeper kills the
 //     trainers, saves their ends, and exits.

@@ -247,7 +247,7 @@ func TestSignalsAreTheAgents(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	<-c.reaped
+	<-c.keeperReaped
 	if o, err := exec.LoadEnd(p.dir); err != nil || o.Class != sweeps.ClassPreempted {
 		t.Errorf("outcome %+v, %v", o, err)
 	}
@@ -274,7 +274,7 @@ func TestSchedulerWarnsKeeperWithoutAgent(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "saved"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	<-c.reaped
+	<-c.keeperReaped
 	if o, err := exec.LoadEnd(p.dir); err != nil || o.Class != sweeps.ClassPreempted {
 		t.Errorf("outcome %+v, %v", o, err)
 	}
@@ -312,17 +312,17 @@ func TestItEndsWhenNobodyComes(t *testing.T) {
 	c := spawn(t, t.TempDir())
 	begin(t, c, "x", "true").Wait()
 	c.Leave()
-	<-c.reaped
+	<-c.keeperReaped
 }
 
 // An agent may die between its greeting and the welcome, which then cannot be sent. The keeper
 // is deserted then, as by any other.
 func TestAnAgentThatDiesGreetingDesertsTheKeeper(t *testing.T) {
-	k := &keeper{log: slog.New(slog.DiscardHandler), kept: map[string]*kept{}}
+	k := &keeper{log: slog.New(slog.DiscardHandler), attempts: map[string]*keptAttempt{}}
 	ours, theirs := net.Pipe()
 	attended := make(chan struct{})
 	go func() { k.serveAgent(theirs); close(attended) }()
-	if err := newConn(ours).send(request{Greet: &greet{Protocol: protocol}}); err != nil {
+	if err := newConn(ours).send(request{Greet: &greetRequest{Protocol: protocol}}); err != nil {
 		t.Fatal(err)
 	}
 	if err := ours.Close(); err != nil {
@@ -357,7 +357,7 @@ func TestAKeeperThatHangsIsReplaced(t *testing.T) {
 	}
 	timeout = before
 	second := spawn(t, place)
-	<-c.reaped
+	<-c.keeperReaped
 	if o, _ := begin(t, second, "y", "exit 8").Wait(); o.ExitCode != 8 {
 		t.Errorf("outcome %+v", o)
 	}
@@ -383,20 +383,20 @@ func TestWhatIsNoKeeperIsNotTakenForOne(t *testing.T) {
 
 // An attempt that is over in a moment takes one message, to agents that know of it.
 func TestTheEndOfAMomentaryAttemptTellsOfItsBeginning(t *testing.T) {
-	defer func(d time.Duration) { moment = d }(moment)
-	moment = time.Hour
+	defer func(d time.Duration) { startReportDelay = d }(startReportDelay)
+	startReportDelay = time.Hour
 	for _, c := range []struct {
 		brief bool
 		want  []string
 	}{{true, []string{"both"}}, {false, []string{"began", "ended"}}} {
-		k := &keeper{log: slog.New(slog.DiscardHandler), kept: map[string]*kept{}}
+		k := &keeper{log: slog.New(slog.DiscardHandler), attempts: map[string]*keptAttempt{}}
 		ours, theirs := net.Pipe()
 		attended := make(chan struct{})
 		go func() { k.serveAgent(theirs); close(attended) }()
 		agent, answers := newConn(ours), gob.NewDecoder(ours)
 		for _, m := range []request{
-			{Greet: &greet{Protocol: protocol, Env: exec.BaseEnv(), Brief: c.brief}},
-			{Start: &start{Key: "x", Record: record, Command: shell(t, "true")}},
+			{Greet: &greetRequest{Protocol: protocol, Env: exec.BaseEnv(), Brief: c.brief}},
+			{Start: &startRequest{Key: "x", Record: record, Command: shell(t, "true")}},
 		} {
 			go func() { _ = agent.send(m) }()
 			var welcome reply

@@ -24,23 +24,23 @@ const socketName = "keeper.sock"
 
 // request is a message from the agent. One field is set, and perhaps Forget beside it.
 type request struct {
-	Greet  *greet
-	Start  *start
-	Stop   *stop
+	Greet  *greetRequest
+	Start  *startRequest
+	Stop   *stopRequest
 	Kill   string   // an attempt's key
 	Forget []string // keys of attempts; a running one is forgotten when it has ended
 	Quit   bool     // end, if nothing runs
 }
 
-// greet is the agent's first request.
-type greet struct {
+// greetRequest is the agent's first request.
+type greetRequest struct {
 	Protocol int
 	Env      []string // what trainers inherit
-	// Brief says that the agent understands exited without a started before it.
+	// Brief says that the agent understands an exitedReply without a startedReply before it.
 	Brief bool
 }
 
-type start struct {
+type startRequest struct {
 	Key     string
 	Record  Record
 	Command exec.Command
@@ -53,7 +53,7 @@ type Record struct {
 	Content []byte
 }
 
-type stop struct {
+type stopRequest struct {
 	Key     string
 	Class   sweeps.Class
 	Message string
@@ -61,13 +61,13 @@ type stop struct {
 
 // reply is a message from the keeper. One field is set.
 type reply struct {
-	Welcome *welcome
-	Started *started
-	Refused *refused
-	Exited  *exited
+	Welcome *welcomeReply
+	Started *startedReply
+	Refused *refusedReply
+	Exited  *exitedReply
 }
 
-type welcome struct {
+type welcomeReply struct {
 	Protocol int
 	Attempts []Attempt
 	Seats    bool // attempts get the number of their slot here; see exec.Command.Seat
@@ -92,7 +92,7 @@ type Attempt struct {
 // ended.
 func (a Attempt) Process() *Process { return a.process }
 
-type started struct {
+type startedReply struct {
 	Key   string
 	PID   int
 	Note  string
@@ -100,27 +100,27 @@ type started struct {
 	Began time.Time
 }
 
-// refused says that an attempt was not started.
-type refused struct {
+// refusedReply says that an attempt was not started.
+type refusedReply struct {
 	Key     string
 	Outcome sweeps.Outcome
 }
 
-type exited struct {
+type exitedReply struct {
 	Key     string
 	Outcome sweeps.Outcome
 	Ended   time.Time
 	Silent  bool
-	Started *started // if started was not sent before
+	Started *startedReply // if it was not sent before
 }
 
-// refusal is the agent's copy of the keeper's error: exec.StartOutcome turns it back into
+// startError is the agent's copy of the keeper's error: exec.StartOutcome turns it back into
 // the keeper's outcome.
-type refusal struct{ outcome sweeps.Outcome }
+type startError struct{ outcome sweeps.Outcome }
 
-func (r refusal) Error() string { return r.outcome.Message }
+func (r startError) Error() string { return r.outcome.Message }
 
-func (r refusal) Is(target error) bool {
+func (r startError) Is(target error) bool {
 	return target == exec.ErrSpec && r.outcome.Class == sweeps.ClassSpec
 }
 

@@ -2,5 +2,5 @@
 
 package keeper
 
-// keepNice does nothing: only Linux divides the CPU between sessions.
-func keepNice() {}
+// applyNiceness does nothing: only Linux divides the CPU between sessions.
+func applyNiceness() {}

@@ -47,11 +47,11 @@ func Spawn(place, binary string, bound bool) (*Client, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start a keeper: %w", err)
 	}
-	late := time.AfterFunc(timeout, func() { _ = cmd.Process.Kill() })
-	said, _ := bufio.NewReader(stdout).ReadString('\n')
-	late.Stop()
+	killTimer := time.AfterFunc(timeout, func() { _ = cmd.Process.Kill() })
+	firstLine, _ := bufio.NewReader(stdout).ReadString('\n')
+	killTimer.Stop()
 	reaped := make(chan struct{})
-	if strings.TrimSpace(said) != ready {
+	if strings.TrimSpace(firstLine) != readyLine {
 		_ = cmd.Process.Kill() // whatever it is, it is no keeper
 		_ = cmd.Wait()
 		return nil, errors.New("start a keeper: " + startFailure(place, cmd))
@@ -66,7 +66,7 @@ func Spawn(place, binary string, bound bool) (*Client, error) {
 		<-reaped
 		return nil, err
 	}
-	c.reaped = reaped
+	c.keeperReaped = reaped
 	return c, nil
 }
 

@@ -69,18 +69,18 @@ func (m Mirror) Build() (partial []string, err error) {
 	for _, s := range m.plan(".", nil) {
 		switch s.action {
 		case makeDir:
-			err = os.Mkdir(m.to(s.name), 0o755)
+			err = os.Mkdir(m.targetPath(s.name), 0o755)
 		case makeLink:
-			err = fileio.Symlink(m.from(s.name), m.to(s.name))
+			err = fileio.Symlink(m.sourcePath(s.name), m.targetPath(s.name))
 			if errors.Is(err, fileio.ErrNoSymlinks) && (!contains(m.Root, s.name) || path.Base(s.name) == ".git") {
 				err = nil // few scripts need these, and they fail with a clear error
 			}
 		case makeCopy:
 			err = m.Copy(s.name)
 		case remove:
-			err = fileio.RemoveTree(m.to(s.name))
+			err = fileio.RemoveTree(m.targetPath(s.name))
 		case fail:
-			err = fmt.Errorf("cannot list the directory %s", m.from(s.name))
+			err = fmt.Errorf("cannot list the directory %s", m.sourcePath(s.name))
 		case notePartial:
 			if !slices.Contains(partial, s.name) {
 				partial = append(partial, s.name)
@@ -93,27 +93,31 @@ func (m Mirror) Build() (partial []string, err error) {
 	return partial, nil
 }
 
-func (m Mirror) from(name string) string { return filepath.Join(m.From, filepath.FromSlash(name)) }
-func (m Mirror) to(name string) string   { return filepath.Join(m.To, filepath.FromSlash(name)) }
+func (m Mirror) sourcePath(name string) string {
+	return filepath.Join(m.From, filepath.FromSlash(name))
+}
+func (m Mirror) targetPath(name string) string { return filepath.Join(m.To, filepath.FromSlash(name)) }
 
-func holds(condition func(string) bool, name string) bool { return condition != nil && condition(name) }
+func matches(condition func(string) bool, name string) bool {
+	return condition != nil && condition(name)
+}
 
 func contains(dir, name string) bool { return dir == "." || strings.HasPrefix(name+"/", dir+"/") }
 
 // plan returns the steps that make a directory real. With a budget of links, its subdirectories are real too, and the steps are incomplete
 // if it becomes negative. Without one, each subdirectory is decided separately.
 func (m Mirror) plan(dir string, budget *int) []step {
-	own, most := map[string]fs.FileMode{}, math.MaxInt32-1
-	present, err := os.ReadDir(m.to(dir))
+	own, maxEntries := map[string]fs.FileMode{}, math.MaxInt32-1
+	present, err := os.ReadDir(m.targetPath(dir))
 	for _, e := range present {
 		own[e.Name()] = e.Type()
 	}
-	isNeeded := err == nil || holds(m.Needs, dir)
-	if budget != nil && !holds(m.Hides, dir) {
-		most = *budget + len(own) + maxOptional
+	isNeeded := err == nil || matches(m.Needs, dir)
+	if budget != nil && !matches(m.Hides, dir) {
+		maxEntries = *budget + len(own) + maxOptional
 	}
-	entries, complete, err := code.List(m.from(dir), most)
-	isCopied := func(e fs.DirEntry) bool { return m.copies(path.Join(dir, e.Name()), e) }
+	entries, complete, err := code.List(m.sourcePath(dir), maxEntries)
+	isCopied := func(e fs.DirEntry) bool { return m.shouldCopy(path.Join(dir, e.Name()), e) }
 	switch {
 	case err != nil:
 		return []step{{fail, dir}}
@@ -121,10 +125,10 @@ func (m Mirror) plan(dir string, budget *int) []step {
 		*budget = -1
 		return nil
 	case budget == nil || isNeeded:
-	case holds(m.Hides, dir) && !slices.ContainsFunc(entries, isCopied):
+	case matches(m.Hides, dir) && !slices.ContainsFunc(entries, isCopied):
 		return nil
-	case slices.Contains([]string{".git", "node_modules"}, path.Base(dir)) || code.IsToolDir(m.from(dir), entries):
-		return m.link(dir)
+	case slices.Contains([]string{".git", "node_modules"}, path.Base(dir)) || code.IsToolDir(m.sourcePath(dir), entries):
+		return m.planLink(dir)
 	}
 	steps := []step{{makeDir, dir}}
 	for _, e := range entries {
@@ -138,7 +142,7 @@ func (m Mirror) plan(dir string, budget *int) []step {
 	for name, mode := range own { // the project no longer has these
 		name = path.Join(dir, name)
 		if mode&fs.ModeSymlink != 0 {
-			if target, _ := os.Readlink(m.to(name)); target == m.from(name) {
+			if target, _ := os.Readlink(m.targetPath(name)); target == m.sourcePath(name) {
 				steps = append(steps, step{remove, name})
 			}
 		} else if contains(name, m.Work) { // a parent may allow no listing
@@ -148,30 +152,30 @@ func (m Mirror) plan(dir string, budget *int) []step {
 	return steps
 }
 
-func (m Mirror) copies(name string, e fs.DirEntry) bool {
-	return e.Type().IsRegular() && contains(m.Root, name) && holds(m.Copies, name)
+func (m Mirror) shouldCopy(name string, e fs.DirEntry) bool {
+	return e.Type().IsRegular() && contains(m.Root, name) && matches(m.Copies, name)
 }
 
 // planEntry returns the steps for an entry of the project. exists says that To has one of that name, with a mode.
 func (m Mirror) planEntry(name string, e fs.DirEntry, mode fs.FileMode, exists bool, budget *int) []step {
-	isNeeded := func() bool { return mode.IsDir() || holds(m.Needs, name) }
-	isNeededLinkToDir := e.Type()&fs.ModeSymlink != 0 && isNeeded() && fileio.IsDir(m.from(name))
+	isNeeded := func() bool { return mode.IsDir() || matches(m.Needs, name) }
+	isNeededLinkToDir := e.Type()&fs.ModeSymlink != 0 && isNeeded() && fileio.IsDir(m.sourcePath(name))
 	isDirectory := e.IsDir() || isNeededLinkToDir
 	switch {
 	case e.Name() == "__pycache__":
 	case exists && !mode.IsDir():
 		if e.IsDir() {
-			return m.partial(name)
+			return m.planPartialNote(name)
 		}
 	case isDirectory && budget != nil:
 		return m.plan(name, budget)
 	case isDirectory:
-		return m.choose(name, isNeeded())
+		return m.planLinkOrDir(name, isNeeded())
 	case exists:
-	case m.copies(name, e):
+	case m.shouldCopy(name, e):
 		return []step{{makeCopy, name}}
 	default:
-		steps := m.link(name)
+		steps := m.planLink(name)
 		if budget != nil {
 			*budget -= len(steps)
 		}
@@ -180,8 +184,8 @@ func (m Mirror) planEntry(name string, e fs.DirEntry, mode fs.FileMode, exists b
 	return nil
 }
 
-// choose decides between a link and a real directory.
-func (m Mirror) choose(dir string, isNeeded bool) []step {
+// planLinkOrDir decides between a link and a real directory.
+func (m Mirror) planLinkOrDir(dir string, isNeeded bool) []step {
 	if contains(dir, m.Work) {
 		return m.plan(dir, nil)
 	}
@@ -190,30 +194,30 @@ func (m Mirror) choose(dir string, isNeeded bool) []step {
 		if steps := m.plan(dir, &budget); budget >= 0 {
 			return steps
 		}
-		if holds(m.Replaces, dir) {
-			return slices.Concat([]step{{remove, dir}}, m.link(dir), m.partial(dir))
+		if matches(m.Replaces, dir) {
+			return slices.Concat([]step{{remove, dir}}, m.planLink(dir), m.planPartialNote(dir))
 		}
 		return m.plan(dir, nil)
 	}
-	if m.Copies != nil && contains(m.Root, dir) && !code.IsGenerated(m.from(dir)) {
+	if m.Copies != nil && contains(m.Root, dir) && !code.IsGenerated(m.sourcePath(dir)) {
 		budget := maxOptional
 		if steps := m.plan(dir, &budget); slices.ContainsFunc(steps, func(s step) bool { return s.action == makeCopy }) {
 			return steps
 		}
 	}
-	return append(m.link(dir), m.partial(dir)...)
+	return append(m.planLink(dir), m.planPartialNote(dir)...)
 }
 
-func (m Mirror) link(name string) []step {
-	if holds(m.Hides, name) {
+func (m Mirror) planLink(name string) []step {
+	if matches(m.Hides, name) {
 		return nil
 	}
 	return []step{{makeLink, name}}
 }
 
-// partial notes that a recursive search of its parent does not enter a directory that is a link.
-func (m Mirror) partial(dir string) []step {
-	if contains(path.Dir(dir), m.Work) || holds(m.Hides, dir) || code.IsGenerated(m.from(dir)) {
+// planPartialNote notes that a recursive search of its parent does not enter a directory that is a link.
+func (m Mirror) planPartialNote(dir string) []step {
+	if contains(path.Dir(dir), m.Work) || matches(m.Hides, dir) || code.IsGenerated(m.sourcePath(dir)) {
 		return nil
 	}
 	return []step{{notePartial, path.Dir(dir)}}

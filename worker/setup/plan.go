@@ -30,7 +30,7 @@ const (
 	usesCode // or is not understood
 )
 
-// step is a simple command, or the rest of an item of the setup.
+// step is a simple command, or the rest of an item of the setup. The names of the type and its fields are part of a [Stage] key.
 type step struct {
 	text   string
 	effect effect
@@ -38,10 +38,10 @@ type step struct {
 
 // Plan is the setup of a sweep in a directory.
 type Plan struct {
-	dir   string
-	steps []step
-	text  string // the commands, and the scripts that they name
-	lists string // the package lists that the commands name
+	dir          string
+	steps        []step
+	text         string // the commands, and the scripts that they name
+	packageLists string // the package lists that the commands name
 }
 
 var (
@@ -68,7 +68,7 @@ const maxNesting = 4
 func Read(dir string, commands []string) *Plan {
 	p := &Plan{dir: dir, text: strings.Join(commands, "\n")}
 	for _, word := range strings.FieldsFunc(p.text, func(r rune) bool { return strings.ContainsRune(" \t\n;\"'", r) }) {
-		if script, found := p.file(word); found && !isActivation(word) {
+		if script, found := p.readTextFile(word); found && !isActivation(word) {
 			p.text += "\n" + script
 		}
 	}
@@ -80,8 +80,8 @@ func Read(dir string, commands []string) *Plan {
 
 func isActivation(script string) bool { return strings.HasSuffix(script, "bin/activate") }
 
-// file returns a text file of the project, unless it is as large as data.
-func (p *Plan) file(name string) (string, bool) {
+// readTextFile returns a text file of the project, unless it is as large as data.
+func (p *Plan) readTextFile(name string) (string, bool) {
 	path := filepath.Join(p.dir, name)
 	if st, err := os.Stat(path); filepath.IsAbs(name) || err != nil || !st.Mode().IsRegular() || st.Size() > 1<<20 {
 		return "", false
@@ -123,11 +123,11 @@ func (p *Plan) effectOf(command string, depth int) (does effect) {
 		if outside := strings.ContainsAny(name[:1], "/~$") && !strings.Contains(strings.ToUpper(name), "PWD"); sourced && (outside || isActivation(name)) {
 			return preparesShell
 		}
-		text, found := p.file(name)
+		text, found := p.readTextFile(name)
 		if !found {
 			return usesCode
 		}
-		p.lists += text
+		p.packageLists += text
 		if !sourced {
 			does = preparesShell
 		}
@@ -138,7 +138,7 @@ func (p *Plan) effectOf(command string, depth int) (does effect) {
 	case !listCommand().MatchString(command) || p.namesCode(command, ".", 0):
 		return usesCode
 	case strings.HasPrefix(command, "uv sync") && !strings.Contains(command, "--no-install-project"):
-		if project, found := p.file("pyproject.toml"); !found || builtByUV().MatchString(project) {
+		if project, found := p.readTextFile("pyproject.toml"); !found || builtByUV().MatchString(project) {
 			return usesCode
 		}
 	}
@@ -149,8 +149,8 @@ func (p *Plan) effectOf(command string, depth int) (does effect) {
 func (p *Plan) namesCode(text, in string, depth int) bool {
 	for _, word := range strings.FieldsFunc(comment().ReplaceAllString(text, ""), func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'=[", r) }) {
 		name := filepath.Join(in, strings.TrimPrefix(word, "-r"))
-		if list, found := p.file(name); found {
-			p.lists += list
+		if list, found := p.readTextFile(name); found {
+			p.packageLists += list
 			if depth > maxNesting || p.namesCode(list, filepath.Dir(name), depth+1) {
 				return true
 			}
@@ -166,9 +166,9 @@ func (p *Plan) namesCode(text, in string, depth int) bool {
 	return false
 }
 
-// leading returns how many steps at the beginning have at most an effect.
-func (p *Plan) leading(most effect) int {
-	if n := slices.IndexFunc(p.steps, func(s step) bool { return s.effect > most }); n >= 0 {
+// countLeadingSteps returns how many steps at the beginning have at most an effect.
+func (p *Plan) countLeadingSteps(maxEffect effect) int {
+	if n := slices.IndexFunc(p.steps, func(s step) bool { return s.effect > maxEffect }); n >= 0 {
 		return n
 	}
 	return len(p.steps)
@@ -178,7 +178,7 @@ func (p *Plan) leading(most effect) int {
 func (p *Plan) Text() string { return p.text }
 
 // Installs reports whether the commands may do more than set variables.
-func (p *Plan) Installs() bool { return p.leading(setsVariables) < len(p.steps) }
+func (p *Plan) Installs() bool { return p.countLeadingSteps(setsVariables) < len(p.steps) }
 
 // SetsVariables reports whether the commands may set variables.
 func (p *Plan) SetsVariables() bool {
@@ -187,8 +187,8 @@ func (p *Plan) SetsVariables() bool {
 
 // Stage is a part of the commands, which runs once for each key.
 type Stage struct {
-	Key      string
-	from, to int
+	Key        string
+	start, end int
 }
 
 // Stages returns the stages of a project's setup in order. snapshot is the digest of the code, or "" outside a snapshot.
@@ -197,8 +197,8 @@ func (p *Plan) Stages(project, snapshot string) (stages []Stage) {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%#v", parts))
 		return fmt.Sprintf("%x", sum[:8])
 	}
-	lists, shared := p.lists+p.conventionalLists(), p.leading(installsLists)
-	if shared > p.leading(preparesShell) {
+	lists, shared := p.packageLists+p.defaultListsDigest(), p.countLeadingSteps(installsLists)
+	if shared > p.countLeadingSteps(preparesShell) {
 		stages = append(stages, Stage{key(project, lists, p.steps[:shared]), 0, shared})
 	} else {
 		shared = 0
@@ -209,8 +209,8 @@ func (p *Plan) Stages(project, snapshot string) (stages []Stage) {
 	return stages
 }
 
-// conventionalLists returns a digest of the package lists that installers read without being told.
-func (p *Plan) conventionalLists() string {
+// defaultListsDigest returns a digest of the package lists that installers read without being told.
+func (p *Plan) defaultListsDigest() string {
 	sum, dir := sha256.New(), os.DirFS(p.dir)
 	for _, pattern := range []string{"*requirements*.txt", "requirements/*.txt", "pyproject.toml", "*.lock", "environment*.y*ml", "setup.py", "setup.cfg", ".python-version"} {
 		names, _ := fs.Glob(dir, pattern) // the only error is a malformed pattern

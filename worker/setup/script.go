@@ -30,10 +30,10 @@ var (
 var dryRun = []string{"PIP_DRY_RUN=1", "CONDA_DRY_RUN=1"}
 
 // Everything is the stage that runs all commands.
-func (p *Plan) Everything() Stage { return Stage{to: len(p.steps)} }
+func (p *Plan) Everything() Stage { return Stage{end: len(p.steps)} }
 
 // Replay is the stage that only sets the variables of all commands.
-func (p *Plan) Replay() Stage { return Stage{from: len(p.steps), to: len(p.steps)} }
+func (p *Plan) Replay() Stage { return Stage{start: len(p.steps), end: len(p.steps)} }
 
 // Command returns the command line that replays the steps before a stage, and runs the stage. venv is the setup's virtual environment, or ""
 // if it has none. out is a private directory, for [ReadResult].
@@ -55,23 +55,23 @@ func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
 	creates := venv != "" && !makesEnvironment().MatchString(p.text)
 	usesPip := installsWithPip().MatchString(p.text)
 	switch {
-	case !creates || stage.from > 0:
+	case !creates || stage.start > 0:
 	case usesPip:
 		add("swath_create_venv")
 	case !makesWithUV().MatchString(p.text): // a script may call pip, but the machine may have no Python
 		add(`swath_create_venv || rm -rf "$swath_venv"`)
 	}
-	if stage.from > 0 && hasBash {
+	if stage.start > 0 && hasBash {
 		add(`swath_text=$(<"$swath_out/text")`, "export "+strings.Join(dryRun, " "))
 		add("shopt -s extdebug", "set -C +eE", "trap swath_note_failure ERR", `trap 'swath_permits "$BASH_COMMAND" && :' DEBUG`) // && keeps a skip from counting as a failure
 	}
-	for i, s := range p.steps[:stage.to] {
-		replays := i < stage.from
-		if i > 0 && i == stage.from && hasBash {
+	for i, s := range p.steps[:stage.end] {
+		replays := i < stage.start
+		if i > 0 && i == stage.start && hasBash {
 			add("trap - DEBUG ERR", "shopt -u extdebug", "set +C -e", "unset PIP_DRY_RUN CONDA_DRY_RUN")
 		}
 		// If the first commands have activated the user's own environment, pip gets a new one on top of it.
-		if creates && usesPip && i > 0 && i == p.leading(preparesShell) {
+		if creates && usesPip && i > 0 && i == p.countLeadingSteps(preparesShell) {
 			if !replays {
 				add("swath_in_venv || swath_create_venv")
 			}
@@ -89,7 +89,7 @@ func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
 		}
 	}
 	add("swath_status=$?", "swath_save after") // the commands may have replaced the trap
-	if stage.from < stage.to {
+	if stage.start < stage.end {
 		add(`exit "$swath_status"`)
 	}
 	return []string{shell, "-c", strings.Join(lines, "\n"), "setup"}, os.WriteFile(filepath.Join(out, "text"), []byte(p.text), 0o600)

@@ -33,32 +33,32 @@ func isModel(path string) bool {
 
 // appendTime keeps the first times of a series, which is enough to compare it with others.
 func appendTime(times []time.Time, now time.Time) []time.Time {
-	const most = 1000
-	if len(times) == most {
+	const maxTimes = 1000
+	if len(times) == maxTimes {
 		return times
 	}
 	return append(times, now)
 }
 
-// mayBeUsers reports whether the user may have made the writes to a file. Scripts write when they start or end, or with many of their scores.
-func (w *Watcher) mayBeUsers(path string) bool {
-	const moment, startup = 2 * time.Second, 30 * time.Second
+// mayBeWrittenByUser reports whether the user may have made the writes to a file. Scripts write when they start or end, or with many of their scores.
+func (w *Watcher) mayBeWrittenByUser(path string) bool {
+	const tolerance, startup = 2 * time.Second, 30 * time.Second
 	f := w.files[path]
 	if len(f.content) > 0 && command.IsSweepFile(f.content[0].head) {
 		return true
 	}
-	mayHaveWeights := slices.Contains([]string{".txt", ".json"}, filepath.Ext(path)) && modelName().MatchString(w.relative(path))
-	if !userFormat().MatchString(path) || mayHaveWeights || len(f.written) == 0 {
+	mayHaveWeights := slices.Contains([]string{".txt", ".json"}, filepath.Ext(path)) && modelName().MatchString(w.relativePath(path))
+	if !userFormat().MatchString(path) || mayHaveWeights || len(f.writeTimes) == 0 {
 		return false
 	}
 	atEnds, atScores, scores := 0, 0, 0
-	for _, at := range f.written {
-		isNear := func(event time.Time) bool { return at.Sub(event).Abs() <= moment }
+	for _, at := range f.writeTimes {
+		isNear := func(event time.Time) bool { return at.Sub(event).Abs() <= tolerance }
 		isAtEnd, isAtScore := false, false
 		for _, t := range w.trials {
-			isStarting := !at.Before(t.began) && at.Sub(t.began) < startup && (len(t.scored) == 0 || at.Before(t.scored[0]))
-			isAtEnd, isAtScore = isAtEnd || isStarting || isNear(t.ended), isAtScore || slices.ContainsFunc(t.scored, isNear)
-			scores = max(scores, len(t.scored))
+			isStarting := !at.Before(t.startTime) && at.Sub(t.startTime) < startup && (len(t.scoreTimes) == 0 || at.Before(t.scoreTimes[0]))
+			isAtEnd, isAtScore = isAtEnd || isStarting || isNear(t.endTime), isAtScore || slices.ContainsFunc(t.scoreTimes, isNear)
+			scores = max(scores, len(t.scoreTimes))
 		}
 		if isAtEnd {
 			atEnds++
@@ -67,45 +67,45 @@ func (w *Watcher) mayBeUsers(path string) bool {
 		}
 	}
 	isRegular := atEnds >= 2 || atEnds+atScores >= max(2, scores/2)
-	return !isRegular || 2*(atEnds+atScores) <= len(f.written)
+	return !isRegular || 2*(atEnds+atScores) <= len(f.writeTimes)
 }
 
-// sharesSecond reports whether a family's paths are named after the clock, and are fewer than the trials that wrote them. Such trials may
+// sharesTimestampedPath reports whether a family's paths are named after the clock, and are fewer than the trials that wrote them. Such trials may
 // save in the same instant, so that nobody sees one file replace the other.
-func (w *Watcher) sharesSecond(kin []string) bool {
+func (w *Watcher) sharesTimestampedPath(family []string) bool {
 	seconds, firstAt := map[string]bool{}, 0
-	for _, path := range kin {
-		second := w.secondIn(path)
+	for _, path := range family {
+		second := w.timestampedPrefix(path)
 		if second == "" || logFormat().MatchString(path) {
 			return false
 		}
-		seconds[second], firstAt = true, max(firstAt, w.files[path].firstAt)
+		seconds[second], firstAt = true, max(firstAt, w.files[path].valuesAtFirstWrite)
 	}
 	for dir, d := range w.dirs { // a trial may have a directory without such a file
-		if !d.existed && w.secondIn(dir) != "" {
-			seconds[w.secondIn(dir)] = true
+		if !d.existed && w.timestampedPrefix(dir) != "" {
+			seconds[w.timestampedPrefix(dir)] = true
 		}
 	}
 	writers := 0
 	for _, t := range w.trials {
-		if t.completed || t.values > firstAt+1 {
+		if t.completed || t.valueCount > firstAt+1 {
 			writers++
 		}
 	}
-	return max(len(kin), len(seconds)) < writers
+	return max(len(family), len(seconds)) < writers
 }
 
-// secondIn returns the part of a path that ends with the name that has the time at which a trial started; empty for none.
-func (w *Watcher) secondIn(path string) string {
+// timestampedPrefix returns the part of a path that ends with the name that has the time at which a trial started; empty for none.
+func (w *Watcher) timestampedPrefix(path string) string {
 	const startup = 120 // seconds
-	parts := strings.Split(w.relative(path), "/")
+	parts := strings.Split(w.relativePath(path), "/")
 	for i, part := range parts {
 		if !longNumber().MatchString(part) {
 			continue
 		}
 		digits := separators.Replace(part)
 		for _, t := range w.trials {
-			for second := t.began.Unix(); second <= min(t.began.Unix()+startup, w.now().Unix()); second++ {
+			for second := t.startTime.Unix(); second <= min(t.startTime.Unix()+startup, w.now().Unix()); second++ {
 				forms := []string{time.Unix(second, 0).Format("150405"), time.Unix(second, 0).UTC().Format("150405"), strconv.FormatInt(second, 10)}
 				if slices.ContainsFunc(forms, func(form string) bool { return strings.Contains(digits, form) }) {
 					return strings.Join(parts[:i+1], "/")

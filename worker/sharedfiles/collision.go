@@ -29,44 +29,44 @@ func (t *Trial) Collision(completed bool) *Collision {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	t.completed = completed
-	if w.found != nil {
-		return w.found
+	if w.collision != nil {
+		return w.collision
 	}
 	var c Collision
-	for family, kin := range w.families() {
-		sharesSecond := w.sharesSecond(kin)
-		for _, path := range kin {
+	for family, paths := range w.fileFamilies() {
+		sharesSecond := w.sharesTimestampedPath(paths)
+		for _, path := range paths {
 			f := w.files[path]
-			collides := sharesSecond && f.crowded
+			collides := sharesSecond && f.hadConcurrentTrials
 			if !collides {
-				collides = f.replaced && w.isShared(f, kin, family == w.relative(path)) && !w.mayBeUsers(path)
+				collides = f.replaced && w.isShared(f, paths, family == w.relativePath(path)) && !w.mayBeWrittenByUser(path)
 			}
 			if collides {
-				c.Files, c.Concurrent = append(c.Files, path), c.Concurrent || f.crowded
+				c.Files, c.Concurrent = append(c.Files, path), c.Concurrent || f.hadConcurrentTrials
 			}
 		}
 	}
 	if len(c.Files) == 0 {
-		c.Files, c.Read = slices.DeleteFunc(slices.Clone(t.read), func(path string) bool { return !t.dependsOn(path) }), true
+		c.Files, c.Read = slices.DeleteFunc(slices.Clone(t.readFiles), func(path string) bool { return !t.dependsOn(path) }), true
 	}
 	if len(c.Files) == 0 {
 		return nil
 	}
 	slices.Sort(c.Files)
 	slices.SortStableFunc(c.Files, func(a, b string) int { return int(w.files[b].size - w.files[a].size) })
-	w.found = &c
-	return w.found
+	w.collision = &c
+	return w.collision
 }
 
 // dependsOn reports whether a file that the trial read is another trial's work, and no cache: that trial kept replacing it, or had exactly
 // the same result with other parameters, as if the script had found a model and skipped its training.
 func (t *Trial) dependsOn(path string) bool {
 	f := t.watcher.files[path]
-	if f.replaced && t.watcher.mayBeUsers(path) {
+	if f.replaced && t.watcher.mayBeWrittenByUser(path) {
 		return false
 	}
-	for key := range f.all {
-		if writer := t.watcher.trials[key]; writer != nil && len(f.all) == 1 {
+	for key := range f.atAllWrites {
+		if writer := t.watcher.trials[key]; writer != nil && len(f.atAllWrites) == 1 {
 			if f.replaced && f.writes > 2 {
 				return true
 			}
@@ -81,24 +81,24 @@ func isCacheName(path string) bool {
 	return command.IsDataName(filepath.Base(filepath.Dir(path)) + "/" + filepath.Base(path))
 }
 
-// isShared reports whether two trials must have written a file whose content was replaced. kin are the files of its family.
+// isShared reports whether two trials must have written a file whose content was replaced. family has the paths of its family.
 // isFixed says that no part of its path may differ between trials.
-func (w *Watcher) isShared(f *file, kin []string, isFixed bool) bool {
-	for key := range f.all {
+func (w *Watcher) isShared(f *file, family []string, isFixed bool) bool {
+	for key := range f.atAllWrites {
 		if w.trials[key] == nil {
 			return false // a trial that is not watched may have written it alone
 		}
 	}
-	hasSeveralWriters := len(f.all) == 0
-	if hasSeveralWriters && len(kin) == 1 {
+	hasSeveralWriters := len(f.atAllWrites) == 0
+	if hasSeveralWriters && len(family) == 1 {
 		return true
 	}
 	// The file may belong to one trial, perhaps one of another worker. Then each trial that got far enough has created its own in the family.
 	writers, created := 0, trialSet{}
-	for _, path := range kin {
-		maps.Copy(created, w.files[path].first)
+	for _, path := range family {
+		maps.Copy(created, w.files[path].atFirstWrite)
 	}
-	for key := range f.any {
+	for key := range f.atAnyWrite {
 		if t := w.trials[key]; t != nil && !t.running && t.hasReachedWriteOf(f, isFixed) {
 			writers++
 			if !created[key] {
@@ -106,30 +106,30 @@ func (w *Watcher) isShared(f *file, kin []string, isFixed bool) bool {
 			}
 		}
 	}
-	return writers > 1 && (len(kin) < writers || w.isSeries(kin))
+	return writers > 1 && (len(family) < writers || w.isEpochSeries(family))
 }
 
 // hasReachedWriteOf reports whether the trial ran long enough to write a file.
 func (t *Trial) hasReachedWriteOf(f *file, isFixed bool) bool {
-	return t.completed || t.values > f.firstAt || (isFixed && t.values > 0)
+	return t.completed || t.valueCount > f.valuesAtFirstWrite || (isFixed && t.valueCount > 0)
 }
 
-// isSeries reports whether a family has the files of epochs, which each trial writes once, instead of those of trials.
-func (w *Watcher) isSeries(kin []string) bool {
-	first := counter().ReplaceAllString(kin[0], "#")
-	return len(kin) > len(w.trials) && !slices.ContainsFunc(kin, func(path string) bool {
+// isEpochSeries reports whether a family has the files of epochs, which each trial writes once, instead of those of trials.
+func (w *Watcher) isEpochSeries(family []string) bool {
+	first := counter().ReplaceAllString(family[0], "#")
+	return len(family) > len(w.trials) && !slices.ContainsFunc(family, func(path string) bool {
 		f := w.files[path]
-		return counter().ReplaceAllString(path, "#") != first || f.writes > len(f.any)
+		return counter().ReplaceAllString(path, "#") != first || f.writes > len(f.atAnyWrite)
 	})
 }
 
-// families groups the written files by their paths without the parts that may differ between trials.
-func (w *Watcher) families() map[string][]string {
+// fileFamilies groups the written files by their paths without the parts that may differ between trials.
+func (w *Watcher) fileFamilies() map[string][]string {
 	values := w.varyingValues()
 	families := map[string][]string{}
 	for path, f := range w.files {
-		if name := w.relative(path); f.writes > 0 && !w.Outputs.Covers(name) {
-			family := familyOf(name, values)
+		if name := w.relativePath(path); f.writes > 0 && !w.Outputs.Covers(name) {
+			family := pathFamily(name, values)
 			families[family] = append(families[family], path)
 		}
 	}
@@ -139,20 +139,20 @@ func (w *Watcher) families() map[string][]string {
 var (
 	// counter matches a small integer that is not part of a longer number.
 	counter = lazyregexp.New(`(?:^|[^\d.])\d{1,3}(?:$|\D)`)
-	// numbered matches a word with a digit, such as 0.001, 1e-05, a time or a hash.
-	numbered = lazyregexp.New(`[[:alnum:]]*\d[[:alnum:]]*(?:[._:+-][[:alnum:]]*\d[[:alnum:]]*)*`)
+	// wordWithDigit matches a word with a digit, such as 0.001, 1e-05, a time or a hash.
+	wordWithDigit = lazyregexp.New(`[[:alnum:]]*\d[[:alnum:]]*(?:[._:+-][[:alnum:]]*\d[[:alnum:]]*)*`)
 )
 
-// familyOf replaces numbers and the values of parameters in a path. A directory with either is replaced as a whole, because the name of a
+// pathFamily replaces numbers and the values of parameters in a path. A directory with either is replaced as a whole, because the name of a
 // run may also have random words.
-func familyOf(name string, values *strings.Replacer) string {
+func pathFamily(name string, values *strings.Replacer) string {
 	parts := strings.Split(name, "/")
 	for i, part := range parts {
 		isFile, extension := i == len(parts)-1, ""
 		if ext := filepath.Ext(part); isFile && strings.ContainsAny(strings.ToLower(ext[min(1, len(ext)):min(2, len(ext))]), letters) {
 			part, extension = strings.TrimSuffix(part, ext), ext
 		}
-		masked := numbered().ReplaceAllString(values.Replace(part), "#")
+		masked := wordWithDigit().ReplaceAllString(values.Replace(part), "#")
 		if !isFile && masked != part {
 			masked = "#"
 		}
@@ -178,7 +178,7 @@ func (w *Watcher) varyingValues() *strings.Replacer {
 	for _, values := range byName {
 		for value := range values {
 			value = filepath.Base(value)
-			if len(values) > 1 && !numbered().MatchString(value) && value != "." {
+			if len(values) > 1 && !wordWithDigit().MatchString(value) && value != "." {
 				texts = append(texts, value, strings.ToLower(value), strings.ToUpper(value), strings.ToUpper(value[:1])+value[1:])
 			}
 		}

@@ -17,9 +17,9 @@ type notifier struct {
 	events *os.File // nil if the user has no inotify instance left
 	poller *poller  // used instead
 
-	mu      sync.Mutex
-	dirs    map[int32]string // by watch descriptor
-	watched map[string]bool
+	mu        sync.Mutex
+	dirs      map[int32]string // by watch descriptor
+	isWatched map[string]bool
 }
 
 // maxWatches leaves most of the user's watches to editors and other tools. Scans still cover the other directories.
@@ -30,7 +30,7 @@ func newNotifier(changed func(path string, isDir bool), rescan func()) *notifier
 	if err != nil {
 		return &notifier{poller: newPoller(rescan)}
 	}
-	n := &notifier{fd: fd, events: os.NewFile(uintptr(fd), "inotify"), dirs: map[int32]string{}, watched: map[string]bool{}}
+	n := &notifier{fd: fd, events: os.NewFile(uintptr(fd), "inotify"), dirs: map[int32]string{}, isWatched: map[string]bool{}}
 	go n.read(changed, rescan)
 	return n
 }
@@ -39,12 +39,12 @@ func newNotifier(changed func(path string, isDir bool), rescan func()) *notifier
 func (n *notifier) watch(dir string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.events == nil || n.watched[dir] || len(n.watched) >= maxWatches {
+	if n.events == nil || n.isWatched[dir] || len(n.isWatched) >= maxWatches {
 		return
 	}
 	wd, err := unix.InotifyAddWatch(n.fd, dir, unix.IN_CLOSE_WRITE|unix.IN_MOVED_TO|unix.IN_CREATE|unix.IN_ONLYDIR)
 	if err == nil {
-		n.dirs[int32(wd)], n.watched[dir] = dir, true
+		n.dirs[int32(wd)], n.isWatched[dir] = dir, true
 	}
 }
 
@@ -78,7 +78,7 @@ func (n *notifier) dirOf(wd int32, removed bool) string {
 	dir := n.dirs[wd]
 	if removed {
 		delete(n.dirs, wd)
-		delete(n.watched, dir)
+		delete(n.isWatched, dir)
 	}
 	return dir
 }

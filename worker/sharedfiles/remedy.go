@@ -21,19 +21,19 @@ func (w *Watcher) Remedy(files []string, options map[string]string) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	families := map[string][]string{}
-	for _, kin := range w.families() {
-		for _, file := range kin {
-			families[file] = kin
+	for _, family := range w.fileFamilies() {
+		for _, file := range family {
+			families[file] = family
 		}
 	}
 	r := remedy{w, families}
 	var moved, patterns []string
 	allMoved := true
 	for _, file := range files {
-		entry := r.option(file, options)
+		entry := r.parameterEntryFor(file, options)
 		allMoved = allMoved && entry != ""
 		if fileio.Contains(w.Root, file) {
-			patterns = append(patterns, r.pattern(file))
+			patterns = append(patterns, r.outputsPatternFor(file))
 		} else if entry == "" {
 			return "make the script save it in `$SWATH_ARTIFACT_DIR`, which is separate for each trial"
 		}
@@ -49,24 +49,24 @@ func (w *Watcher) Remedy(files []string, options map[string]string) string {
 // outputsLine tells the user to add patterns to the key outputs.
 func (w *Watcher) outputsLine(patterns ...string) string {
 	slices.Sort(patterns)
-	verb := "add to the sweep file"
+	instruction := "add to the sweep file"
 	if len(w.Outputs) > 0 {
-		verb = "change the sweep file to"
+		instruction = "change the sweep file to"
 	}
 	var quoted []string
 	for _, pattern := range slices.Concat(w.Outputs, slices.Compact(patterns)) {
 		quoted = append(quoted, strconv.Quote(pattern))
 	}
-	return fmt.Sprintf("%s: outputs: [%s]", verb, strings.Join(quoted, ", "))
+	return fmt.Sprintf("%s: outputs: [%s]", instruction, strings.Join(quoted, ", "))
 }
 
 // FreshPath returns the pattern of a path that must not exist when a trial starts, and the remedy; none for a path outside the project.
 func (w *Watcher) FreshPath(file string) (pattern, remedy string) {
-	name := w.relative(w.absolute(file))
-	if !fileio.Contains(w.Root, w.absolute(file)) || fileio.Contains(w.absolute(file), w.Dir) {
+	name := w.relativePath(w.absolutePath(file))
+	if !fileio.Contains(w.Root, w.absolutePath(file)) || fileio.Contains(w.absolutePath(file), w.Dir) {
 		return "", ""
 	}
-	pattern = anyNumber(name)
+	pattern = numberWildcardPattern(name)
 	if w.Outputs.Covers(name) {
 		if !slices.Contains(w.Outputs, name) {
 			return "", ""
@@ -79,8 +79,8 @@ func (w *Watcher) FreshPath(file string) (pattern, remedy string) {
 	return pattern, "to give each trial its own, " + w.outputsLine(pattern)
 }
 
-// anyNumber returns the pattern of a path with any numbers in place of its own.
-func anyNumber(name string) string {
+// numberWildcardPattern returns the pattern of a path with any numbers in place of its own.
+func numberWildcardPattern(name string) string {
 	extension := path.Ext(name)
 	if !strings.ContainsAny(extension, letters) {
 		extension = ""
@@ -88,7 +88,7 @@ func anyNumber(name string) string {
 	return number().ReplaceAllString(sweeps.LiteralPattern(strings.TrimSuffix(name, extension)), "[0-9]*") + sweeps.LiteralPattern(extension)
 }
 
-// HasAdvice reports whether SavedModel has something to return.
+// HasAdvice reports whether SavedModelAdvice has something to return.
 func (t *Trial) HasAdvice() bool {
 	if t == nil {
 		return false
@@ -112,19 +112,19 @@ func (t *Trial) SavedModel() string {
 		highest = dir
 	}
 	return fmt.Sprintf("a trial has saved %s in the project, from where swath cannot fetch it; hint: to keep each trial's own model, %s",
-		w.relative(w.model), w.outputsLine(anyNumber(w.relative(highest))))
+		w.relativePath(w.model), w.outputsLine(numberWildcardPattern(w.relativePath(highest))))
 }
 
 type remedy struct {
 	*Watcher
-	kin map[string][]string // the family of each written file
+	familyByFile map[string][]string // the family of each written file
 }
 
-// option returns the entry of parameters that moves a file into the trial's own directory; empty if no option does.
-func (r remedy) option(file string, options map[string]string) (entry string) {
+// parameterEntryFor returns the entry of parameters that moves a file into the trial's own directory; empty if no option does.
+func (r remedy) parameterEntryFor(file string, options map[string]string) (entry string) {
 	longest := 0
 	for _, name := range slices.Sorted(maps.Keys(options)) {
-		at, own := r.absolute(options[name]), "${artifacts}"
+		at, own := r.absolutePath(options[name]), "${artifacts}"
 		switch {
 		case len(at) <= longest, fileio.Contains(at, r.Dir), !fileio.Contains(at, file):
 			continue
@@ -140,16 +140,16 @@ func (r remedy) option(file string, options map[string]string) (entry string) {
 	return entry
 }
 
-// pattern returns the entry of outputs for a file: the highest directory that has no input, or else the file itself.
-func (r remedy) pattern(file string) string {
+// outputsPatternFor returns the entry of outputs for a file: the highest directory that has no input, or else the file itself.
+func (r remedy) outputsPatternFor(file string) string {
 	highest := file
 	for dir := filepath.Dir(file); !fileio.Contains(dir, r.Dir) && r.hasOnlyOutputs(dir) && !r.hadSubdirectory(dir); dir = filepath.Dir(dir) {
 		highest = dir
 	}
-	parts := strings.Split(r.relative(highest), "/")
+	parts := strings.Split(r.relativePath(highest), "/")
 	for i, part := range parts {
 		parts[i] = sweeps.LiteralPattern(part)
-		if r.varies(file, i) || longNumber().MatchString(part) {
+		if r.variesInFamily(file, i) || longNumber().MatchString(part) {
 			parts[i] = number().ReplaceAllString(parts[i], "[0-9]*")
 		}
 	}
@@ -162,10 +162,10 @@ var (
 	longNumber = lazyregexp.New(`\d{6}|\d\d[:_-]\d\d[:_-]\d\d`)
 )
 
-// varies reports whether an element of a file's relative path is different in another file of its family.
-func (r remedy) varies(file string, element int) bool {
-	part := func(file string) string { return strings.Split(r.relative(file), "/")[element] }
-	return slices.ContainsFunc(r.kin[file], func(other string) bool { return part(other) != part(file) })
+// variesInFamily reports whether an element of a file's relative path is different in another file of its family.
+func (r remedy) variesInFamily(file string, element int) bool {
+	part := func(file string) string { return strings.Split(r.relativePath(file), "/")[element] }
+	return slices.ContainsFunc(r.familyByFile[file], func(other string) bool { return part(other) != part(file) })
 }
 
 // hasOnlyOutputs reports whether the trials wrote all files below a directory. A file that was written once may be a cache or a download,
@@ -177,7 +177,7 @@ func (r remedy) hasOnlyOutputs(dir string) bool {
 		}
 	}
 	for name, f := range r.files {
-		if fileio.Contains(dir, name) && f.writes < 2 && len(r.kin[name]) < 2 && !slices.Contains(r.foundFiles(), name) {
+		if fileio.Contains(dir, name) && f.writes < 2 && len(r.familyByFile[name]) < 2 && !slices.Contains(r.foundFiles(), name) {
 			return false
 		}
 	}
@@ -185,10 +185,10 @@ func (r remedy) hasOnlyOutputs(dir string) bool {
 }
 
 func (r remedy) foundFiles() []string {
-	if r.found == nil {
+	if r.collision == nil {
 		return nil
 	}
-	return r.found.Files
+	return r.collision.Files
 }
 
 // hadSubdirectory reports whether a directory had another one before the first trial. The script may rely on it, and a view would hide it.

@@ -42,20 +42,20 @@ type Config struct {
 // Watcher follows the files that the trials of one sweep write in one directory. Its methods may be called by any goroutine.
 type Watcher struct {
 	Config
-	began time.Time
+	startTime time.Time
 
-	mu      sync.Mutex
-	trials  map[sweeps.TrialKey]*Trial // the latest attempt of each
-	outside []string                   // the paths outside Root that parameters name
-	files   map[string]*file           // by absolute path
-	dirs    map[string]*directory      // likewise
-	active  int                        // how many attempts run; a superseded one may still run beside its trial's next
-	events  *notifier                  // nil while none runs
-	found   *Collision                 // the first one; all trials report it, so that there is one warning
-	missed  string                     // a directory that a scan could not finish
-	model   string                     // the first one that a trial has saved
-	advised bool                       // about that model
-	now     func() time.Time
+	mu           sync.Mutex
+	trials       map[sweeps.TrialKey]*Trial // the latest attempt of each
+	outsidePaths []string                   // the paths outside Root that parameters name
+	files        map[string]*file           // by absolute path
+	dirs         map[string]*directory      // likewise
+	activeCount  int                        // how many attempts run; a superseded one may still run beside its trial's next
+	events       *notifier                  // nil while none runs
+	collision    *Collision                 // the first one; all trials report it, so that there is one warning
+	missedDir    string                     // a directory that a scan could not finish
+	model        string                     // the first one that a trial has saved
+	advised      bool                       // about that model
+	now          func() time.Time
 }
 
 // Trial is an attempt that is watched. The methods of a nil Trial do nothing.
@@ -66,30 +66,30 @@ type Trial struct {
 
 	// The watcher's mu guards these fields.
 
-	running      bool
-	began, ended time.Time
-	scored       []time.Time // when its first values were reported
-	completed    bool        // the script ran to its end, so it has written all its files
-	values       int         // how many the objective has
-	result       float64     // the last value of the objective; NaN for none
-	read         []string    // the files of earlier trials that were read, and not written, while it ran
+	running            bool
+	startTime, endTime time.Time
+	scoreTimes         []time.Time // when its first values were reported
+	completed          bool        // the script ran to its end, so it has written all its files
+	valueCount         int         // how many the objective has
+	result             float64     // the last value of the objective; NaN for none
+	readFiles          []string    // the files of earlier trials that were read, and not written, while it ran
 }
 
 // file is what is known of a regular file.
 type file struct {
-	size     int64
-	modified time.Time
-	content  sample // after the last write; empty if there was none
-	writes   int
-	written  []time.Time // when the first writes were seen
-	firstAt  int         // how many values of the objective a running trial had at most at the first write
-	crowded  bool        // several trials were running at a write
-	replaced bool        // a write changed the content, instead of adding to it
-	unread   bool        // its access time was set back after the last write
+	size                int64
+	modTime             time.Time
+	content             sample // after the last write; empty if there was none
+	writes              int
+	writeTimes          []time.Time // when the first writes were seen
+	valuesAtFirstWrite  int         // how many values of the objective a running trial had at most at the first write
+	hadConcurrentTrials bool        // several trials were running at a write
+	replaced            bool        // a write changed the content, instead of adding to it
+	unread              bool        // its access time was set back after the last write
 	// samples counts the writes whose content was read before the next write began, and overwrites those that trials have reported.
 	samples, overwrites int
 	// These trials were running at the first write, at any write, and at all writes.
-	first, any, all trialSet
+	atFirstWrite, atAnyWrite, atAllWrites trialSet
 }
 
 type trialSet map[sweeps.TrialKey]bool
@@ -108,25 +108,25 @@ const (
 
 // New returns a watcher that has seen no trial.
 func New(cfg Config) *Watcher {
-	return &Watcher{Config: cfg, began: time.Now(), now: time.Now, trials: map[sweeps.TrialKey]*Trial{}, files: map[string]*file{}, dirs: map[string]*directory{}}
+	return &Watcher{Config: cfg, startTime: time.Now(), now: time.Now, trials: map[sweeps.TrialKey]*Trial{}, files: map[string]*file{}, dirs: map[string]*directory{}}
 }
 
 // Begin watches an attempt. Call it before the script starts.
 func (w *Watcher) Begin(key sweeps.TrialKey, params sweeps.Params) *Trial {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.active++
-	if w.active == 1 {
-		w.events = newNotifier(w.changed, w.rescan)
+	w.activeCount++
+	if w.activeCount == 1 {
+		w.events = newNotifier(w.onChange, w.rescan)
 	}
 	w.scan(w.roots())
 	for _, leaf := range params.Leaves() {
-		if path := w.outsidePath(leaf.Path, leaf.Value); path != "" && !slices.Contains(w.outside, path) {
-			w.outside = append(w.outside, path)
+		if path := w.outsidePath(leaf.Path, leaf.Value); path != "" && !slices.Contains(w.outsidePaths, path) {
+			w.outsidePaths = append(w.outsidePaths, path)
 			w.addOutside(path)
 		}
 	}
-	t := &Trial{watcher: w, key: key, params: params, running: true, began: w.now(), result: math.NaN()}
+	t := &Trial{watcher: w, key: key, params: params, running: true, startTime: w.now(), result: math.NaN()}
 	w.trials[key] = t
 	return t
 }
@@ -143,10 +143,10 @@ func (t *Trial) End() {
 		return
 	}
 	w.scan(w.roots())
-	t.noteReads()
-	t.running, t.ended = false, w.now()
-	w.active--
-	if w.active == 0 {
+	t.recordReads()
+	t.running, t.endTime = false, w.now()
+	w.activeCount--
+	if w.activeCount == 0 {
 		w.events.close()
 		w.events = nil
 	}
@@ -157,8 +157,8 @@ func (t *Trial) Reported(value float64) {
 	if t != nil {
 		t.watcher.mu.Lock()
 		defer t.watcher.mu.Unlock()
-		t.result, t.values = value, t.values+1
-		t.scored = appendTime(t.scored, t.watcher.now())
+		t.result, t.valueCount = value, t.valueCount+1
+		t.scoreTimes = appendTime(t.scoreTimes, t.watcher.now())
 	}
 }
 
@@ -171,16 +171,16 @@ func (t *Trial) Wrote(paths []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, path := range paths {
-		if w.dirs[filepath.Dir(path)] != nil || slices.Contains(w.outside, path) {
+		if w.dirs[filepath.Dir(path)] != nil || slices.Contains(w.outsidePaths, path) {
 			continue // the writes themselves were seen
 		}
 		if w.files[path] == nil {
 			w.files[path] = &file{}
 		}
 		f := w.files[path]
-		wasWrittenByOthers := f.writes > 0 && !f.any[t.key]
+		wasWrittenByOthers := f.writes > 0 && !f.atAnyWrite[t.key]
 		f.replaced = f.replaced || wasWrittenByOthers
-		f.noteWrite(trialSet{t.key: true})
+		f.recordWrite(trialSet{t.key: true})
 	}
 }
 
@@ -194,7 +194,7 @@ func (t *Trial) RecordOverwrites(paths []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, path := range paths {
-		if f := w.files[path]; f != nil && f.crowded {
+		if f := w.files[path]; f != nil && f.hadConcurrentTrials {
 			f.overwrites++
 			f.replaced = f.replaced || f.overwrites > max(1, f.samples)
 		}
@@ -209,7 +209,7 @@ func (w *Watcher) outsidePath(name string, value any) string {
 	if strings.Contains(name, "cache") || strings.Contains(name, "data") || strings.Contains(path, "${") {
 		return ""
 	}
-	path = w.absolute(path)
+	path = w.absolutePath(path)
 	if fileio.Contains(w.Root, path) || fileio.Contains(path, w.Root) {
 		return ""
 	}
@@ -224,9 +224,9 @@ func (w *Watcher) addOutside(path string) {
 	w.trials = trials
 }
 
-func (w *Watcher) roots() []string { return append([]string{w.Dir, w.Root}, w.outside...) }
+func (w *Watcher) roots() []string { return append([]string{w.Dir, w.Root}, w.outsidePaths...) }
 
-func (w *Watcher) running() trialSet {
+func (w *Watcher) runningTrials() trialSet {
 	running := trialSet{}
 	for key, t := range w.trials {
 		if t.running {
@@ -247,7 +247,7 @@ func (w *Watcher) scan(roots []string) {
 		w.events.watch(filepath.Dir(root)) // it is a file, or a trial will create it
 		w.update(root)
 	}
-	search := code.Search{Roots: dirs, Since: w.began.Add(-clockTolerance), Links: true, Before: w.events.watch}
+	search := code.Search{Roots: dirs, Since: w.startTime.Add(-clockTolerance), Links: true, Before: w.events.watch}
 	missed := search.Run(func(l code.Listing) {
 		if w.dirs[l.Dir] == nil {
 			w.dirs[l.Dir] = &directory{existed: len(w.trials) == 0}
@@ -257,8 +257,8 @@ func (w *Watcher) scan(roots []string) {
 			w.update(filepath.Join(l.Dir, e.Name()))
 		}
 	})
-	if w.missed == "" && missed != "" {
-		w.missed = w.relative(missed)
+	if w.missedDir == "" && missed != "" {
+		w.missedDir = w.relativePath(missed)
 	}
 }
 
@@ -269,12 +269,12 @@ func (t *Trial) Unsearched() string {
 	}
 	t.watcher.mu.Lock()
 	defer t.watcher.mu.Unlock()
-	return t.watcher.missed
+	return t.watcher.missedDir
 }
 
 // isOld reports whether an entry was last changed before the sweep's first trial here.
 func (w *Watcher) isOld(info fs.FileInfo) bool {
-	return info.ModTime().Before(w.began.Add(-clockTolerance))
+	return info.ModTime().Before(w.startTime.Add(-clockTolerance))
 }
 
 // rescan is called if writes may have been missed.
@@ -286,11 +286,11 @@ func (w *Watcher) rescan() {
 	}
 }
 
-// changed is called when a file has been written, or a directory created.
-func (w *Watcher) changed(path string, isDir bool) {
+// onChange is called when a file has been written, or a directory created.
+func (w *Watcher) onChange(path string, isDir bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	switch isWatched := w.dirs[filepath.Dir(path)] != nil || slices.Contains(w.outside, path); {
+	switch isWatched := w.dirs[filepath.Dir(path)] != nil || slices.Contains(w.outsidePaths, path); {
 	case w.events == nil || !isWatched:
 	case !isDir:
 		w.update(path)
@@ -311,24 +311,24 @@ func (w *Watcher) update(path string) {
 	f := w.files[path]
 	if f == nil {
 		if len(w.files) >= maxFiles {
-			w.missed = cmp.Or(w.missed, w.relative(filepath.Dir(path)))
+			w.missedDir = cmp.Or(w.missedDir, w.relativePath(filepath.Dir(path)))
 			return
 		}
 		f = &file{}
 		w.files[path] = f
 	}
-	if info.Size() == f.size && info.ModTime().Equal(f.modified) {
+	if info.Size() == f.size && info.ModTime().Equal(f.modTime) {
 		return
 	}
 	isOld := f.size == 0 && w.isOld(info) // an earlier scan did not reach it
-	f.size, f.modified = info.Size(), info.ModTime()
-	during := w.running()
+	f.size, f.modTime = info.Size(), info.ModTime()
+	during := w.runningTrials()
 	if len(during) == 0 || isOld {
 		return
 	}
 	for key := range during {
 		if f.writes == 0 {
-			f.firstAt = max(f.firstAt, w.trials[key].values)
+			f.valuesAtFirstWrite = max(f.valuesAtFirstWrite, w.trials[key].valueCount)
 		}
 	}
 	for _, key := range w.Running() {
@@ -337,27 +337,27 @@ func (w *Watcher) update(path string) {
 		}
 	}
 	content, differs := readSample(path, f.content)
-	if after, err := os.Stat(path); err == nil && after.ModTime().Equal(f.modified) {
+	if after, err := os.Stat(path); err == nil && after.ModTime().Equal(f.modTime) {
 		f.samples++
 	}
 	f.content = content
 	f.replaced = f.replaced || differs
 	f.unread = false
-	f.noteWrite(during)
-	f.written = appendTime(f.written, w.now())
-	if w.model == "" && isModel(path) && fileio.Contains(w.Root, path) && !w.Outputs.Covers(w.relative(path)) {
+	f.recordWrite(during)
+	f.writeTimes = appendTime(f.writeTimes, w.now())
+	if w.model == "" && isModel(path) && fileio.Contains(w.Root, path) && !w.Outputs.Covers(w.relativePath(path)) {
 		w.model = path
 	}
 }
 
-func (f *file) noteWrite(during trialSet) {
+func (f *file) recordWrite(during trialSet) {
 	f.writes++
 	if f.writes == 1 {
-		f.first, f.any, f.all = during, trialSet{}, maps.Clone(during)
+		f.atFirstWrite, f.atAnyWrite, f.atAllWrites = during, trialSet{}, maps.Clone(during)
 	}
-	f.crowded = f.crowded || len(during) > 1
-	maps.Copy(f.any, during)
-	maps.DeleteFunc(f.all, func(key sweeps.TrialKey, _ bool) bool { return !during[key] })
+	f.hadConcurrentTrials = f.hadConcurrentTrials || len(during) > 1
+	maps.Copy(f.atAnyWrite, during)
+	maps.DeleteFunc(f.atAllWrites, func(key sweeps.TrialKey, _ bool) bool { return !during[key] })
 }
 
 // isIgnored reports whether a file is hidden, is the journal of a database, or is of a kind that users edit while a sweep runs.
@@ -368,8 +368,8 @@ func isIgnored(path string) bool {
 		slices.ContainsFunc([]string{"-journal", "-wal", "-shm", ".lock", "~", ".ipynb", ".md", ".tex", ".html"}, hasSuffix)
 }
 
-// noteReads records which files of earlier trials were read while the trial ran, if the file system keeps access times.
-func (t *Trial) noteReads() {
+// recordReads records which files of earlier trials were read while the trial ran, if the file system keeps access times.
+func (t *Trial) recordReads() {
 	for path, f := range t.watcher.files {
 		if f.writes == 0 {
 			continue
@@ -378,23 +378,23 @@ func (t *Trial) noteReads() {
 		if err != nil || (f.unread && fileio.ReadAt(info).Before(info.ModTime())) {
 			continue
 		}
-		if f.unread && !f.any[t.key] {
-			t.read = append(t.read, path)
+		if f.unread && !f.atAnyWrite[t.key] {
+			t.readFiles = append(t.readFiles, path)
 		}
 		// Most systems record only the first read after a write.
 		f.unread = os.Chtimes(path, info.ModTime().Add(-time.Second), time.Time{}) == nil
 	}
 }
 
-func (w *Watcher) absolute(path string) string {
+func (w *Watcher) absolutePath(path string) string {
 	if filepath.IsAbs(path) {
 		return filepath.Clean(path)
 	}
 	return filepath.Join(w.Dir, path)
 }
 
-// relative returns a path relative to the working directory, with slashes.
-func (w *Watcher) relative(path string) string {
+// relativePath returns a path relative to the working directory, with slashes.
+func (w *Watcher) relativePath(path string) string {
 	name, err := filepath.Rel(w.Dir, path)
 	if err != nil {
 		return path

@@ -15,22 +15,22 @@ import (
 
 // Pool is a worker's slots and the queue of requests for them. It is safe for concurrent use.
 type Pool struct {
-	total   int
-	ahead   int // how many attempts that wait for a slot are prepared
-	offered sweeps.Resources
+	total        int
+	prepareAhead int // how many attempts that wait for a slot are prepared
+	capacity     sweeps.Resources
 	// ownGPU says that an attempt with GPUs needs no slot besides them; see worker.Config.OwnGPU.
 	ownGPU bool
 
-	mu      sync.Mutex
-	paused  bool             // no attempt starts until the pool is resumed
-	closed  bool             // no attempt starts ever again
-	queue   []*Request       // by priority, then by arrival
-	running int              // the number of running requests
-	taken   int              // the number of running requests that occupy a slot
-	used    sweeps.Resources // by the running requests
-	gpus    map[string]int   // how much of each GPU the running requests use, by its ID; see sweeps.GPUShare.Part
-	ended   chan struct{}    // closed when the attempts that wait in Vacate may return; nil if none waits
-	due     *time.Timer      // closes ended; nil if none waits
+	mu            sync.Mutex
+	paused        bool             // no attempt starts until the pool is resumed
+	closed        bool             // no attempt starts ever again
+	queue         []*Request       // by priority, then by arrival
+	runningCount  int              // the number of running requests
+	slotsTaken    int              // the number of running requests that occupy a slot
+	usedResources sweeps.Resources // by the running requests
+	gpus          map[string]int   // how much of each GPU the running requests use, by its ID; see sweeps.GPUShare.Part
+	batchDone     chan struct{}    // closed when the attempts that wait in Vacate may return; nil if none waits
+	batchTimer    *time.Timer      // closes batchDone; nil if none waits
 }
 
 // Request is an attempt's request for a slot.
@@ -41,10 +41,10 @@ type Request struct {
 
 	state    state // guarded by Pool.mu
 	yielding bool  // the attempt waits for its program or data; guarded by Pool.mu
-	notified bool  // next is closed; guarded by Pool.mu
+	notified bool  // prepareSignal is closed; guarded by Pool.mu
 
-	next  chan struct{} // see Next
-	ready chan struct{} // see Ready
+	prepareSignal chan struct{} // see PrepareSignal
+	slotGranted   chan struct{} // see SlotGranted
 }
 
 // state is the state of a request. It only moves down this list, except in Yield.
@@ -59,23 +59,23 @@ const (
 
 // NewRequest returns a request that is not queued yet.
 func NewRequest(needs sweeps.Resources, gpus []sweeps.GPUShare, priority int) *Request {
-	return &Request{needs: needs, gpus: gpus, priority: priority, next: make(chan struct{}), ready: make(chan struct{})}
+	return &Request{needs: needs, gpus: gpus, priority: priority, prepareSignal: make(chan struct{}), slotGranted: make(chan struct{})}
 }
 
 // NewPool returns a pool of total slots that share the offered resources. The first ahead waiting attempts are told to prepare.
 // If ownGPU is set, an attempt that has GPUs does not occupy a slot.
 func NewPool(total, ahead int, offered sweeps.Resources, ownGPU bool) *Pool {
-	return &Pool{total: total, ahead: ahead, offered: offered, ownGPU: ownGPU, gpus: map[string]int{}}
+	return &Pool{total: total, prepareAhead: ahead, capacity: offered, ownGPU: ownGPU, gpus: map[string]int{}}
 }
 
 // Next is closed when the request is near the front of the queue, so the attempt should prepare.
-func (r *Request) Next() <-chan struct{} { return r.next }
+func (r *Request) Next() <-chan struct{} { return r.prepareSignal }
 
 // Ready is closed when the request has a slot. Call it again after [Pool.Yield], which may replace the channel.
-func (r *Request) Ready() <-chan struct{} { return r.ready }
+func (r *Request) Ready() <-chan struct{} { return r.slotGranted }
 
-// slotless reports whether the request runs on its GPUs without occupying a slot.
-func (p *Pool) slotless(r *Request) bool { return p.ownGPU && len(r.gpus) > 0 }
+// needsNoSlot reports whether the request runs on its GPUs without occupying a slot.
+func (p *Pool) needsNoSlot(r *Request) bool { return p.ownGPU && len(r.gpus) > 0 }
 
 // Enqueue adds the request to the queue, and returns the number of requests that wait for a slot.
 func (p *Pool) Enqueue(r *Request) (waiting int) {
@@ -87,7 +87,7 @@ func (p *Pool) Enqueue(r *Request) (waiting int) {
 	}
 	r.state = stateQueued
 	p.queue = slices.Insert(p.queue, i, r)
-	p.fill()
+	p.assignSlots()
 	for _, r := range p.queue {
 		if !r.yielding {
 			waiting++
@@ -99,7 +99,7 @@ func (p *Pool) Enqueue(r *Request) (waiting int) {
 // Yield lets other attempts use the request's slot while its attempt waits for its program or data. After Resume, a request that
 // had a slot gets another one before later requests of the same priority. A request with GPUs keeps its slot, because the
 // coordinator has reserved the GPUs for it, but it can be withdrawn. Only the attempt's own goroutine may call Yield and Resume,
-// because Yield replaces the Ready channel.
+// because Yield replaces the SlotGranted channel.
 func (p *Pool) Yield(r *Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -112,12 +112,12 @@ func (p *Pool) Yield(r *Request) {
 		p.notifyNext()
 		return
 	}
-	p.drop(r)
+	p.releaseLocked(r)
 	i := slices.IndexFunc(p.queue, func(other *Request) bool { return other.priority <= r.priority })
 	if i < 0 {
 		i = len(p.queue)
 	}
-	r.state, r.ready = stateQueued, make(chan struct{})
+	r.state, r.slotGranted = stateQueued, make(chan struct{})
 	p.queue = slices.Insert(p.queue, i, r)
 }
 
@@ -127,7 +127,7 @@ func (p *Pool) Resume(r *Request) {
 	defer p.mu.Unlock()
 	if r.yielding {
 		r.yielding = false
-		p.fill()
+		p.assignSlots()
 	}
 }
 
@@ -135,7 +135,7 @@ func (p *Pool) Resume(r *Request) {
 func (p *Pool) Adopt(r *Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.take(r)
+	p.occupySlot(r)
 }
 
 // Withdraw releases a request that is waiting or yielding, and reports whether it did.
@@ -145,7 +145,7 @@ func (p *Pool) Withdraw(r *Request) bool {
 	if r.state != stateQueued && !(r.state == stateRunning && r.yielding) {
 		return false
 	}
-	p.drop(r)
+	p.releaseLocked(r)
 	return true
 }
 
@@ -153,7 +153,7 @@ func (p *Pool) Withdraw(r *Request) bool {
 func (p *Pool) Release(r *Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.drop(r)
+	p.releaseLocked(r)
 }
 
 // Vacate frees the slot of an attempt that has ended. If another attempt takes the slot, Vacate blocks briefly, and returns
@@ -161,43 +161,43 @@ func (p *Pool) Release(r *Request) {
 // the coordinator once.
 func (p *Pool) Vacate(r *Request) {
 	p.mu.Lock()
-	p.drop(r)
-	if p.ended == nil {
-		p.ended = make(chan struct{})
+	p.releaseLocked(r)
+	if p.batchDone == nil {
+		p.batchDone = make(chan struct{})
 	}
-	ended := p.ended
+	ended := p.batchDone
 	switch {
-	case p.taken < p.total:
-		p.wake(ended)
-	case p.due == nil:
-		moment := 5 * time.Millisecond
-		if len(p.queue) > p.running { // the queue keeps the slots busy meanwhile
-			moment = 60 * time.Millisecond
+	case p.slotsTaken < p.total:
+		p.wakeVacating(ended)
+	case p.batchTimer == nil:
+		delay := 5 * time.Millisecond
+		if len(p.queue) > p.runningCount { // the queue keeps the slots busy meanwhile
+			delay = 60 * time.Millisecond
 		}
-		p.due = time.AfterFunc(moment, func() {
+		p.batchTimer = time.AfterFunc(delay, func() {
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			p.wake(ended)
+			p.wakeVacating(ended)
 		})
 	}
 	p.mu.Unlock()
 	<-ended
 }
 
-// wake unblocks the Vacate calls that wait on ended, unless that has already happened. The caller holds mu.
-func (p *Pool) wake(ended chan struct{}) {
-	if p.ended != ended {
+// wakeVacating unblocks the Vacate calls that wait on ended, unless that has already happened. The caller holds mu.
+func (p *Pool) wakeVacating(ended chan struct{}) {
+	if p.batchDone != ended {
 		return
 	}
-	if p.due != nil {
-		p.due.Stop()
+	if p.batchTimer != nil {
+		p.batchTimer.Stop()
 	}
 	close(ended)
-	p.ended, p.due = nil, nil
+	p.batchDone, p.batchTimer = nil, nil
 }
 
-// drop implements Release. The caller holds mu.
-func (p *Pool) drop(r *Request) {
+// releaseLocked implements Release. The caller holds mu.
+func (p *Pool) releaseLocked(r *Request) {
 	switch r.state {
 	case stateNew, stateReleased:
 		return
@@ -205,22 +205,22 @@ func (p *Pool) drop(r *Request) {
 		i := slices.Index(p.queue, r)
 		p.queue = slices.Delete(p.queue, i, i+1)
 	case stateRunning:
-		p.running--
-		if !p.slotless(r) {
-			p.taken--
+		p.runningCount--
+		if !p.needsNoSlot(r) {
+			p.slotsTaken--
 		}
-		p.used = p.used.Sub(r.needs)
+		p.usedResources = p.usedResources.Sub(r.needs)
 		p.countGPUs(r, -1)
 	}
 	r.state = stateReleased
-	p.fill()
+	p.assignSlots()
 }
 
 // Count returns the numbers of running and waiting requests.
 func (p *Pool) Count() (running, waiting int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.running, len(p.queue)
+	return p.runningCount, len(p.queue)
 }
 
 // Pause stops or resumes starting attempts. Running attempts are not affected.
@@ -228,7 +228,7 @@ func (p *Pool) Pause(paused bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.paused = paused
-	p.fill()
+	p.assignSlots()
 }
 
 // Close permanently stops starting attempts. Running attempts are not affected.
@@ -245,10 +245,10 @@ func (p *Pool) UsesGPUs() bool {
 	return len(p.gpus) > 0
 }
 
-// fill gives slots to waiting requests, in order. If the first request does not fit, the others wait behind it. If nothing is
+// assignSlots gives slots to waiting requests, in order. If the first request does not fit, the others wait behind it. If nothing is
 // running, the first request gets a slot even if it does not fit, because the machine will never have more free resources.
 // Slotless requests wait only for their GPUs. The caller holds mu.
-func (p *Pool) fill() {
+func (p *Pool) assignSlots() {
 	defer p.notifyNext()
 	blocked := false // an earlier request waits for a slot
 	for i := 0; i < len(p.queue) && !p.paused && !p.closed && (!blocked || p.ownGPU); {
@@ -257,17 +257,17 @@ func (p *Pool) fill() {
 			i++
 			continue
 		}
-		slotless := p.slotless(r)
-		lacksResources := p.running > 0 && !p.fits(r)
-		lacksSlot := !slotless && (blocked || p.taken >= p.total)
+		slotless := p.needsNoSlot(r)
+		lacksResources := p.runningCount > 0 && !p.fits(r)
+		lacksSlot := !slotless && (blocked || p.slotsTaken >= p.total)
 		if lacksResources || lacksSlot {
 			blocked = blocked || !slotless
 			i++
 			continue
 		}
 		p.queue = slices.Delete(p.queue, i, i+1)
-		p.take(r)
-		close(r.ready)
+		p.occupySlot(r)
+		close(r.slotGranted)
 	}
 }
 
@@ -275,7 +275,7 @@ func (p *Pool) fill() {
 // files and memory. The caller holds mu.
 func (p *Pool) notifyNext() {
 	notified := 0
-	for i := 0; i < len(p.queue) && notified < p.ahead; i++ {
+	for i := 0; i < len(p.queue) && notified < p.prepareAhead; i++ {
 		p.queue[i].notify()
 		if !p.queue[i].yielding {
 			notified++
@@ -287,7 +287,7 @@ func (p *Pool) notifyNext() {
 func (r *Request) notify() {
 	if !r.notified {
 		r.notified = true
-		close(r.next)
+		close(r.prepareSignal)
 	}
 }
 
@@ -299,18 +299,18 @@ func (p *Pool) fits(r *Request) bool {
 			return false
 		}
 	}
-	return p.offered.Sub(p.used).Fits(r.needs)
+	return p.capacity.Sub(p.usedResources).Fits(r.needs)
 }
 
-// take gives the request a slot. The caller holds mu.
-func (p *Pool) take(r *Request) {
+// occupySlot gives the request a slot. The caller holds mu.
+func (p *Pool) occupySlot(r *Request) {
 	r.state = stateRunning
 	r.notify()
-	p.running++
-	if !p.slotless(r) {
-		p.taken++
+	p.runningCount++
+	if !p.needsNoSlot(r) {
+		p.slotsTaken++
 	}
-	p.used = p.used.Add(r.needs)
+	p.usedResources = p.usedResources.Add(r.needs)
 	p.countGPUs(r, 1)
 }
 

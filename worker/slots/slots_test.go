@@ -12,7 +12,7 @@ import (
 // isReady reports whether the attempt was told that it has a slot.
 func (c *Request) isReady() bool {
 	select {
-	case <-c.ready:
+	case <-c.slotGranted:
 		return true
 	default:
 		return false
@@ -101,7 +101,7 @@ func TestOnlyTheNextAttemptsPrepare(t *testing.T) {
 		var got []string
 		for _, name := range c.names {
 			select {
-			case <-c.made[name].next:
+			case <-c.made[name].prepareSignal:
 				got = append(got, name)
 			default:
 			}

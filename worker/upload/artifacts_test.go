@@ -16,10 +16,10 @@ import (
 // gather uploads the new artifacts of an attempt, and checks their names.
 func (f *fixture) gather(at *Attempt, final bool, want ...string) {
 	f.Helper()
-	f.artifacts, at.gathering.next = nil, time.Time{}
-	g := gathered{at: at, final: final}
-	g.look()
-	f.up.upload(f.Context(), []gathered{g})
+	f.artifacts, at.artifacts.nextScan = nil, time.Time{}
+	g := artifactBatch{attempt: at, final: final}
+	g.findChangedFiles()
+	f.up.uploadBatch(f.Context(), []artifactBatch{g})
 	var got []string
 	for _, a := range f.artifacts {
 		got = append(got, a.Name)
@@ -66,9 +66,9 @@ func TestLargeArtifactsAreLinkedOrWithdrawnAtTheEnd(t *testing.T) {
 func TestArtifactsBeyondTheLimitStayOnTheWorker(t *testing.T) {
 	f := newFixture(t)
 	at := f.attempt(0, 1)
-	at.gathering.sent = map[string]sentFile{}
+	at.artifacts.sentFiles = map[string]sentFile{}
 	for i := range MaxArtifacts - 1 {
-		at.gathering.sent[string(rune(0x100+i))] = sentFile{times: 1}
+		at.artifacts.sentFiles[string(rune(0x100+i))] = sentFile{uploads: 1}
 	}
 	f.write(exec.ArtifactDir(at.Dir), "a", "x")
 	f.write(exec.ArtifactDir(at.Dir), "b", "x")
@@ -92,7 +92,7 @@ func TestEndWaitsForArtifacts(t *testing.T) {
 				f.artifactErr = c.err
 				at := f.attempt(0, 1)
 				f.write(exec.ArtifactDir(at.Dir), "a.png", "x")
-				if at.End(sweeps.Outcome{Class: sweeps.ClassOK}, true, false); at.Done() || len(f.up.gathering) == 0 {
+				if at.End(sweeps.Outcome{Class: sweeps.ClassOK}, true, false); at.Done() || len(f.up.artifactsDue) == 0 {
 					t.Error("the end does not wait, or did not wake the uploader")
 				}
 				f.background(f.up.Run)

@@ -35,11 +35,11 @@ func TestNextAgentKnowsWhatWasPrinted(t *testing.T) {
 	}
 	look := func(at *Attempt) string {
 		t.Helper()
-		at.checkAnnounced()
-		if at.saving.announced == nil {
+		at.readAnnouncement()
+		if at.checkpoints.announcement == nil {
 			return "none"
 		}
-		lines, err := at.linesUpTo(at.saving.announced.At)
+		lines, err := at.reportUpTo(at.checkpoints.announcement.At)
 		if err != nil {
 			t.Error(err)
 		}
@@ -48,7 +48,7 @@ func TestNextAgentKnowsWhatWasPrinted(t *testing.T) {
 	began := "{\"checkpoint\":\"a\"}\n"
 	report := filepath.Base(exec.ReportFile(""))
 	write(report, began)
-	if err := fileio.ReplaceJSON(filepath.Join(info.Dir, announcedFile), announced{At: exec.Moment{Report: int64(len(began))}}); err != nil {
+	if err := fileio.ReplaceJSON(filepath.Join(info.Dir, announcementFile), announcement{At: exec.Moment{Report: int64(len(began))}}); err != nil {
 		t.Fatal(err)
 	}
 	first := u.Attempt(info)

@@ -20,10 +20,10 @@ import (
 
 // counter describes the values of a printed number, such as total_timesteps, that counts up from the beginning of a training.
 type counter struct {
-	First int64 `json:"first"`
-	Gap   int64 `json:"gap"` // between the first two different values; 0 if there is only one
-	Last  int64 `json:"last"`
-	fell  bool  // it has gone back, as an index within an epoch does
+	First        int64 `json:"first"`
+	Gap          int64 `json:"gap"` // between the first two different values; 0 if there is only one
+	Last         int64 `json:"last"`
+	hasDecreased bool  // it has gone back, as an index within an epoch does
 }
 
 // counters are keyed by their names in lower case.
@@ -39,14 +39,14 @@ const (
 var (
 	counterPattern = lazyregexp.New(`\b(\w*(?:` + counterUnits + `)(?:ation)?s?)['"]?\s*[:=|]?\s*\[?\s*(\d+(?:,\d{3})*)(\.\d)?`)
 	unitPattern    = lazyregexp.New(counterUnits)
-	// notCounting matches progress bars, which begin at zero even if the script resumes, and messages that name a checkpoint's step.
-	notCounting = lazyregexp.New(`%\||it/s|s/it|resum|restor|\bload(ed|ing)|checkpoint`)
-	// partName matches the parameters that give the length of a part of the training.
-	partName = lazyregexp.New(`(^|[._-])(per|val)[._-]|warm|every|interval|freq|eval|valid|test|save|log|decay|accum|size`)
+	// nonCounterLine matches progress bars, which begin at zero even if the script resumes, and messages that name a checkpoint's step.
+	nonCounterLine = lazyregexp.New(`%\||it/s|s/it|resum|restor|\bload(ed|ing)|checkpoint`)
+	// partialLengthName matches the parameters that give the length of a part of the training.
+	partialLengthName = lazyregexp.New(`(^|[._-])(per|val)[._-]|warm|every|interval|freq|eval|valid|test|save|log|decay|accum|size`)
 )
 
-// training is what a checkpoint records about the training that led to it.
-type training struct {
+// trainingRecord is what a checkpoint records about the training that led to it.
+type trainingRecord struct {
 	Counters counters `json:"counters,omitempty"`
 }
 
@@ -55,13 +55,13 @@ func (at *Attempt) withCounters(lines []byte, then exec.Moment) ([]byte, error) 
 	if at.Task.Trainer != "" {
 		return lines, nil
 	}
-	value, err := json.Marshal(training{at.countersAt(then, at.restored().Counters)})
+	value, err := json.Marshal(trainingRecord{at.countersAt(then, at.readRestoreRecord().Counters)})
 	return protocol.WithTraining(lines, value), err
 }
 
 // savedCounters returns the counters in a checkpoint's report.
 func savedCounters(lines []byte) counters {
-	var t training
+	var t trainingRecord
 	_ = json.Unmarshal(protocol.Training(lines), &t) // early releases saved none
 	return t.Counters
 }
@@ -90,7 +90,7 @@ func (at *Attempt) printedLines(then exec.Moment) (lines []string) {
 func countersIn(lines []string) counters {
 	found := counters{}
 	for _, line := range lines {
-		if !unitPattern().MatchString(line) || notCounting().MatchString(line) {
+		if !unitPattern().MatchString(line) || nonCounterLine().MatchString(line) {
 			continue
 		}
 		for _, m := range counterPattern().FindAllStringSubmatch(line, -1) {
@@ -100,7 +100,9 @@ func countersIn(lines []string) counters {
 		}
 	}
 	_, hasEpochs := found["epoch"] // the others may then count within an epoch, although the output has too few epochs to show it
-	maps.DeleteFunc(found, func(name string, c counter) bool { return c.fell || c.Gap == 0 || (hasEpochs && name != "epoch") })
+	maps.DeleteFunc(found, func(name string, c counter) bool {
+		return c.hasDecreased || c.Gap == 0 || (hasEpochs && name != "epoch")
+	})
 	return found
 }
 
@@ -115,7 +117,7 @@ func (cs counters) add(name string, n int64) {
 	if c.Gap == 0 {
 		c.Gap = n - c.First
 	}
-	c.fell, c.Last = c.fell || n < c.Last, n
+	c.hasDecreased, c.Last = c.hasDecreased || n < c.Last, n
 	cs[name] = c
 }
 
@@ -130,20 +132,20 @@ func (at *Attempt) countersAt(then exec.Moment, earlier counters) counters {
 	return earlier
 }
 
-// recount is [recounted] for an attempt that has ended.
-func (at *Attempt) recount(r restored, params map[string]float64) (name, length string) {
+// restartedCounter is [findRestartedCounter] for an attempt that has ended.
+func (at *Attempt) restartedCounter(r restoreRecord, params map[string]float64) (name, length string) {
 	if len(r.Counters) == 0 {
 		return "", ""
 	}
-	return recounted(r.Counters, countersIn(at.printedLines(at.moment())), params)
+	return findRestartedCounter(r.Counters, countersIn(at.printedLines(at.currentMoment())), params)
 }
 
-// recounted returns a counter that began again after a resume and still reached the length of the whole training, and the parameter
+// findRestartedCounter returns a counter that began again after a resume and still reached the length of the whole training, and the parameter
 // that gives this length. Both are empty if there is none.
-func recounted(before, after counters, params map[string]float64) (name, length string) {
+func findRestartedCounter(before, after counters, params map[string]float64) (name, length string) {
 	for _, candidate := range slices.Sorted(maps.Keys(after)) {
 		old, now := before[candidate], after[candidate]
-		param := lengthIn(params, unitPattern().FindString(candidate))
+		param := lengthParameter(params, unitPattern().FindString(candidate))
 		total := params[param]
 		last := float64(now.Last)
 		gap := float64(now.Gap)
@@ -162,10 +164,10 @@ func recounted(before, after counters, params map[string]float64) (name, length 
 	return name, length
 }
 
-// lengthIn returns the parameter that gives the length of the training in a unit; empty for none.
-func lengthIn(params map[string]float64, unit string) (length string) {
+// lengthParameter returns the parameter that gives the length of the training in a unit; empty for none.
+func lengthParameter(params map[string]float64, unit string) (length string) {
 	for _, name := range slices.Sorted(maps.Keys(params)) {
-		if lower := strings.ToLower(name); strings.Contains(lower, unit) && !partName().MatchString(lower) && params[name] > params[length] {
+		if lower := strings.ToLower(name); strings.Contains(lower, unit) && !partialLengthName().MatchString(lower) && params[name] > params[length] {
 			length = name
 		}
 	}

@@ -47,9 +47,9 @@ func TestRecounted(t *testing.T) {
 		read := func(text string) counters {
 			at := f.attempt(0, 1)
 			f.write(at.Dir, wire.Stdout, text)
-			return countersIn(at.printedLines(at.moment()))
+			return countersIn(at.printedLines(at.currentMoment()))
 		}
-		if _, got := recounted(read(c.before), read(c.after), params); got != c.want {
+		if _, got := findRestartedCounter(read(c.before), read(c.after), params); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
@@ -75,7 +75,7 @@ func TestRecountedTrialWarns(t *testing.T) {
 			f.must(next.Restore(f.Context(), wire.Start{From: from}))
 			next.NoteResumeMacro(true)
 			f.write(next.Dir, wire.Stdout, counting("total_timesteps | %d", first, 4096, 1024))
-			next.checkResumed(next.restored(), sweeps.Outcome{Class: sweeps.ClassOK}, exec.Position{})
+			next.warnOfBadResume(next.readRestoreRecord(), sweeps.Outcome{Class: sweeps.ClassOK}, exec.Position{})
 			if got := len(next.warnings) == 1 && next.warnings[0].Kind == sweeps.WarnDiscontinuous; got != want {
 				t.Errorf("inherited %t, counting from %d: the warnings are %v", inherited, first, next.warnings)
 			}

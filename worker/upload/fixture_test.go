@@ -165,8 +165,8 @@ func (f *fixture) saveWithLastOutput(at *Attempt) {
 
 // uploadDue looks at a running attempt as if the interval between uploads had passed.
 func (f *fixture) uploadDue(at *Attempt) {
-	at.saving.next, at.saving.scanner.next = time.Unix(1, 0), time.Time{}
-	at.saveCheckpoint(f.Context())
+	at.checkpoints.nextUpload, at.checkpoints.scanner.nextScan = time.Unix(1, 0), time.Time{}
+	at.uploadCheckpointIfDue(f.Context())
 }
 
 // end ends an attempt, lets the uploader try its last upload, and releases the attempt.
@@ -178,7 +178,7 @@ func (f *fixture) end(at *Attempt, class sweeps.Class) {
 	}
 	at.End(out, true, false)
 	for range MaxTries {
-		at.saveCheckpoint(f.Context())
+		at.uploadCheckpointIfDue(f.Context())
 	}
 	at.Forget()
 	f.must(at.Release())
@@ -209,7 +209,7 @@ func (f *fixture) leaveUnsent(number, step int) string {
 // reported returns the unsent directories as the coordinator sees them.
 func (f *fixture) reported() []sweeps.Unsent {
 	f.Helper()
-	_, _, err := f.up.report(f.Context())
+	_, _, err := f.up.reportFiles(f.Context())
 	f.must(err)
 	return f.reports[len(f.reports)-1].Unsent
 }

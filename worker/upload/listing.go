@@ -25,17 +25,17 @@ const (
 	tailSize   = 256 // how many bytes at the end of a file are compared to recognize an append
 	// logsFile lists the recognized logs in the attempt's directory, for the next agent.
 	logsFile = "logs.json"
-	// scanShare limits the time spent scanning a checkpoint directory: the next scan waits this many times as long as the last one took.
-	scanShare = 50
+	// scanPauseFactor limits the time spent scanning a checkpoint directory: the next scan waits this many times as long as the last one took.
+	scanPauseFactor = 50
 )
 
 // listing summarizes the files of a directory.
 type listing struct {
-	// written is when the script last saved something; zero if there are no files. Logs count only if there is nothing else.
-	written time.Time
-	// saved is like written, but logs never count.
-	saved          time.Time
-	newest         string // the path of the file that was written last
+	// lastWrite is when the script last saved something; zero if there are no files. Logs count only if there is nothing else.
+	lastWrite time.Time
+	// lastSave is like lastWrite, but logs never count.
+	lastSave       time.Time
+	newestFile     string // the path of the file that was written last
 	entries        int    // files and links
 	size           int64
 	signature      uint64 // changes with the name, size or time of any entry
@@ -44,28 +44,28 @@ type listing struct {
 
 // scanner follows the files of an attempt's checkpoint directory.
 type scanner struct {
-	last    listing
-	next    time.Time            // when the next scan is due
-	sizes   map[string]fileState // by path; nil before the first scan
-	growing map[string]*growth   // by path
+	listing      listing
+	nextScan     time.Time               // when the next scan is due
+	files        map[string]fileState    // by path; nil before the first scan
+	growingFiles map[string]*growingFile // by path
 	// truncated says that a file has lost its content, so the script is about to write it again.
 	truncated bool
 }
 
-type fileState struct{ size, modified int64 }
+type fileState struct{ size, modTime int64 }
 
-// emptied is the size in the state of an empty file that had content before.
-const emptied = -1
+// truncatedSize is the size in the state of an empty file that had content before.
+const truncatedSize = -1
 
-// growth describes a text file that has only been appended to so far.
-type growth struct {
+// growingFile describes a text file that has only been appended to so far.
+type growingFile struct {
 	Since time.Time `json:"since"` // when it was first seen to grow
 
-	size    int64
-	tail    []byte
-	counted exec.Moment // of the last append that was counted
-	checked exec.Moment // when it was last checked for values since then
-	appends int
+	size        int64
+	tail        []byte
+	lastCounted exec.Moment // of the last append that was counted
+	lastChecked exec.Moment // when it was last checked for values since then
+	appends     int
 }
 
 // hasLogName reports whether a file is a log by its name.
@@ -75,43 +75,43 @@ func hasLogName(name string) bool {
 
 // isLog reports whether the file at a path is known to be a log.
 func (at *Attempt) isLog(path string) bool {
-	g := at.saving.scanner.growing[path]
+	g := at.checkpoints.scanner.growingFiles[path]
 	isAppendedTo := g != nil && g.appends >= logAppends
 	return hasLogName(filepath.Base(path)) || isAppendedTo
 }
 
-// scan lists the checkpoint directory. Unless now is set, it may return the previous listing.
-func (at *Attempt) scan(now bool) listing {
-	s, began := &at.saving.scanner, time.Now()
-	if !now && began.Before(s.next) {
-		return s.last
+// scanCheckpointDir lists the checkpoint directory. Unless force is set, it may return the previous listing.
+func (at *Attempt) scanCheckpointDir(force bool) listing {
+	s, began := &at.checkpoints.scanner, time.Now()
+	if !force && began.Before(s.nextScan) {
+		return s.listing
 	}
-	if s.sizes == nil {
-		_ = fileio.ReadJSON(filepath.Join(at.Dir, logsFile), &s.growing) // most attempts have none
-		for _, g := range s.growing {
+	if s.files == nil {
+		_ = fileio.ReadJSON(filepath.Join(at.Dir, logsFile), &s.growingFiles) // most attempts have none
+		for _, g := range s.growingFiles {
 			g.appends = logAppends
 		}
 	}
 	if at.Refresh != nil {
 		if err := at.Refresh(); err != nil {
-			at.noteFailure(err.Error())
+			at.recordFailure(err.Error())
 		}
 	}
-	sizes := make(map[string]fileState, len(s.sizes))
+	sizes := make(map[string]fileState, len(s.files))
 	s.truncated = false
-	s.last = at.list(at.CheckpointDir, func(path string, info fs.FileInfo) {
+	s.listing = at.list(at.CheckpointDir, func(path string, info fs.FileInfo) {
 		state := fileState{info.Size(), info.ModTime().UnixNano()}
-		if before, known := s.sizes[path]; known && before != state && !hasLogName(info.Name()) {
-			at.noteWrite(path, before.size, state.size)
+		if before, known := s.files[path]; known && before != state && !hasLogName(info.Name()) {
+			at.trackLogGrowth(path, before.size, state.size)
 		}
 		// Opening a file to overwrite it empties it first, and changes its time later.
-		if before := s.sizes[path]; state.size == 0 && before.size != 0 && !at.isLog(path) {
-			s.truncated, state.size = true, emptied
+		if before := s.files[path]; state.size == 0 && before.size != 0 && !at.isLog(path) {
+			s.truncated, state.size = true, truncatedSize
 		}
 		sizes[path] = state
 	})
-	s.sizes, s.next = sizes, time.Now().Add(scanShare*time.Since(began))
-	return s.last
+	s.files, s.nextScan = sizes, time.Now().Add(scanPauseFactor*time.Since(began))
+	return s.listing
 }
 
 // list summarizes the file or directory at a path. visit, which may be nil, sees each regular file first.
@@ -141,85 +141,85 @@ func (at *Attempt) list(root string, visit func(path string, info fs.FileInfo)) 
 		_, _ = hash.Write(entry) // never fails
 		switch {
 		case hasLogName(d.Name()):
-			namedLog = later(namedLog, modified)
+			namedLog = laterOf(namedLog, modified)
 		case at.isLog(path):
-			grownLog = later(grownLog, modified)
-			if since := at.saving.scanner.growing[path].Since; grownSince.IsZero() || since.Before(grownSince) {
+			grownLog = laterOf(grownLog, modified)
+			if since := at.checkpoints.scanner.growingFiles[path].Since; grownSince.IsZero() || since.Before(grownSince) {
 				grownSince = since
 			}
 		default:
-			l.saved = later(l.saved, modified)
+			l.lastSave = laterOf(l.lastSave, modified)
 			_, _ = savedHash.Write(entry)
 		}
 		if modified.After(latest) {
-			latest, l.newest = modified, path
+			latest, l.newestFile = modified, path
 		}
 		return nil
 	})
-	l.written, l.signature, l.savedSignature = l.saved, hash.Sum64(), savedHash.Sum64()
-	if l.saved.Before(grownSince) { // the script saves nothing else, so it may resume from that file, as from a list of results
-		l.written = later(l.saved, grownLog)
+	l.lastWrite, l.signature, l.savedSignature = l.lastSave, hash.Sum64(), savedHash.Sum64()
+	if l.lastSave.Before(grownSince) { // the script saves nothing else, so it may resume from that file, as from a list of results
+		l.lastWrite = laterOf(l.lastSave, grownLog)
 	}
-	if l.written.IsZero() {
-		l.written = namedLog
+	if l.lastWrite.IsZero() {
+		l.lastWrite = namedLog
 	}
 	return l
 }
 
-func later(a, b time.Time) time.Time {
+func laterOf(a, b time.Time) time.Time {
 	if a.After(b) {
 		return a
 	}
 	return b
 }
 
-// noteWrite updates what is known about a file that has changed since the last scan.
-func (at *Attempt) noteWrite(path string, before, size int64) {
-	s := &at.saving.scanner
-	g, tail := s.growing[path], readTail(path, size)
+// trackLogGrowth updates what is known about a file that has changed since the last scan.
+func (at *Attempt) trackLogGrowth(path string, before, size int64) {
+	s := &at.checkpoints.scanner
+	g, tail := s.growingFiles[path], readTail(path, size)
 	if size < before || !isText(tail) || g.wasRewritten(path) {
-		delete(s.growing, path)
+		delete(s.growingFiles, path)
 		return
 	}
 	if size == before { // a file's time and size do not change at the same instant
 		return
 	}
-	now := at.moment()
+	now := at.currentMoment()
 	if g == nil {
-		if s.growing == nil {
-			s.growing = map[string]*growth{}
+		if s.growingFiles == nil {
+			s.growingFiles = map[string]*growingFile{}
 		}
-		g = &growth{Since: time.Now(), counted: now, checked: now}
-		s.growing[path] = g
+		g = &growingFile{Since: time.Now(), lastCounted: now, lastChecked: now}
+		s.growingFiles[path] = g
 	}
 	g.size, g.tail = size, tail
 	if g.appends >= logAppends {
 		return
 	}
-	if now != g.checked && at.pointsAfter(g.counted, logsFile) {
-		g.counted = now
+	if now != g.lastChecked && at.hasPointsAfter(g.lastCounted, logsFile) {
+		g.lastCounted = now
 		g.appends++
 	}
-	g.checked = now
-	if time.Since(g.Since) > at.up.staleAfter() { // some scripts report a value only at their end
+	g.lastChecked = now
+	if time.Since(g.Since) > at.uploader.overdueAfter() { // some scripts report a value only at their end
 		g.appends = logAppends
 	}
 	if g.appends >= logAppends {
 		at.Log.Info("a file in the checkpoint directory is a log", "file", path)
-		logs := maps.Clone(s.growing)
-		maps.DeleteFunc(logs, func(_ string, g *growth) bool { return g.appends < logAppends })
+		logs := maps.Clone(s.growingFiles)
+		maps.DeleteFunc(logs, func(_ string, g *growingFile) bool { return g.appends < logAppends })
 		_ = fileio.ReplaceJSON(filepath.Join(at.Dir, logsFile), logs) // the next agent would recognize them again
 	}
 }
 
 // wasRewritten reports whether the file no longer has the bytes that it ended with. g may be nil.
-func (g *growth) wasRewritten(path string) bool {
+func (g *growingFile) wasRewritten(path string) bool {
 	return g != nil && g.tail != nil && !bytes.Equal(readTail(path, g.size), g.tail)
 }
 
-// moment returns the current lengths of the attempt's report and output.
-func (at *Attempt) moment() (now exec.Moment) {
-	printed, _ := at.printedSizes() // checkAnnounced reports the error
+// currentMoment returns the current lengths of the attempt's report and output.
+func (at *Attempt) currentMoment() (now exec.Moment) {
+	printed, _ := at.printedSizes() // readAnnouncement reports the error
 	now.PrintedBy, now.ErrorsBy = printed[0], printed[1]
 	if st, err := os.Stat(exec.ReportFile(at.Dir)); err == nil {
 		now.Report = st.Size()
@@ -251,8 +251,8 @@ func isText(b []byte) bool {
 	return len(b) > 0 && !slices.ContainsFunc(b, isControl)
 }
 
-// isEmpty reports whether a directory has no entries, or cannot be read.
-func isEmpty(dir string) bool {
+// isEmptyDir reports whether a directory has no entries, or cannot be read.
+func isEmptyDir(dir string) bool {
 	f, err := os.Open(dir)
 	if err != nil {
 		return true

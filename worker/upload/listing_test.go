@@ -60,10 +60,10 @@ func TestLogsAreRecognizedByTheirBehavior(t *testing.T) {
 			if c.values {
 				writeTo(t, exec.ReportFile(at.Dir), `{"loss": 1}`+"\n", os.O_APPEND)
 			}
-			at.scan(true)
+			at.scanCheckpointDir(true)
 		}
-		next := at.up.Attempt(at.Info) // of the next agent
-		if next.scan(true); at.isLog(path) != c.want || next.isLog(path) != c.want {
+		next := at.uploader.Attempt(at.Info) // of the next agent
+		if next.scanCheckpointDir(true); at.isLog(path) != c.want || next.isLog(path) != c.want {
 			t.Errorf("%s: a log: %v, and for the next agent: %v", c.name, at.isLog(path), next.isLog(path))
 		}
 	}
@@ -84,13 +84,13 @@ func TestALogCountsUntilSomethingElseIsSaved(t *testing.T) {
 	for range 5 {
 		touch("results.jsonl", now.Add(2*time.Hour))
 		writeTo(t, exec.ReportFile(at.Dir), `{"loss": 1}`+"\n", os.O_APPEND)
-		at.scan(true)
+		at.scanCheckpointDir(true)
 	}
-	if got := at.scan(true).written; !got.Equal(now.Add(2 * time.Hour)) {
+	if got := at.scanCheckpointDir(true).lastWrite; !got.Equal(now.Add(2 * time.Hour)) {
 		t.Errorf("written at %v, want the time of the results", got)
 	}
 	touch("model.pt", now.Add(time.Hour))
-	if got := at.scan(true).written; !got.Equal(now.Add(time.Hour)) {
+	if got := at.scanCheckpointDir(true).lastWrite; !got.Equal(now.Add(time.Hour)) {
 		t.Errorf("written at %v, want the time of the model", got)
 	}
 }
@@ -98,12 +98,12 @@ func TestALogCountsUntilSomethingElseIsSaved(t *testing.T) {
 func TestScansAreSpacedByTheirCost(t *testing.T) {
 	at := newTestAttempt(t)
 	began := time.Now()
-	if at.scan(false); !at.saving.scanner.next.After(began) {
+	if at.scanCheckpointDir(false); !at.checkpoints.scanner.nextScan.After(began) {
 		t.Error("the next scan is due immediately")
 	}
-	at.saving.scanner.next = began.Add(time.Hour)
+	at.checkpoints.scanner.nextScan = began.Add(time.Hour)
 	writeTo(t, filepath.Join(at.CheckpointDir, "shard"), "x", 0)
-	if at.saveCheckpoint(t.Context()); at.saving.scanner.last.entries != 0 {
+	if at.uploadCheckpointIfDue(t.Context()); at.checkpoints.scanner.listing.entries != 0 {
 		t.Error("the directory was scanned before a scan was due")
 	}
 }
@@ -111,16 +111,16 @@ func TestScansAreSpacedByTheirCost(t *testing.T) {
 func TestRunningAttemptWithoutAResumePointIsReported(t *testing.T) {
 	at := newTestAttempt(t)
 	writeTo(t, filepath.Join(at.CheckpointDir, "replay.bin"), "\x00", 0)
-	at.saveCheckpoint(t.Context())
-	if list := at.up.unprotected(); len(list) > 0 {
+	at.uploadCheckpointIfDue(t.Context())
+	if list := at.uploader.overdueUploads(); len(list) > 0 {
 		t.Errorf("reported immediately: %+v", list)
 	}
-	at.exposure.since = at.exposure.since.Add(-at.up.staleAfter())
-	if list := at.up.unprotected(); len(list) != 1 || !list[0].Running || !strings.Contains(list[0].Reason, "keeps writing to replay.bin") {
+	at.unsentWork.since = at.unsentWork.since.Add(-at.uploader.overdueAfter())
+	if list := at.uploader.overdueUploads(); len(list) != 1 || !list[0].Running || !strings.Contains(list[0].Reason, "keeps writing to replay.bin") {
 		t.Errorf("reported %+v", list)
 	}
-	at.noteUploaded(&snapshot{taken: time.Now()})
-	if list := at.up.unprotected(); len(list) > 0 {
+	at.recordUpload(&snapshot{takenAt: time.Now()})
+	if list := at.uploader.overdueUploads(); len(list) > 0 {
 		t.Errorf("reported after an upload: %+v", list)
 	}
 }
@@ -133,8 +133,8 @@ func save(t *testing.T, at *Attempt, name, text string, when time.Time) {
 	if err := os.Chtimes(path, when, when); err != nil {
 		t.Fatal(err)
 	}
-	at.saving.scanner.next = time.Time{}
-	at.observe(false)
+	at.checkpoints.scanner.nextScan = time.Time{}
+	at.detectCheckpoint(false)
 }
 
 func TestPauseEndsASaveOnlyIfValuesSeparateThePauses(t *testing.T) {
@@ -145,7 +145,7 @@ func TestPauseEndsASaveOnlyIfValuesSeparateThePauses(t *testing.T) {
 		"value model value model empty":                   false,
 	} {
 		at := newTestAttempt(t)
-		when := time.Now().Add(-at.up.Every / 5)
+		when := time.Now().Add(-at.uploader.Every / 5)
 		for step := range strings.FieldsSeq(steps) {
 			switch step {
 			case "value":
@@ -158,7 +158,7 @@ func TestPauseEndsASaveOnlyIfValuesSeparateThePauses(t *testing.T) {
 				save(t, at, step, "\x00weights", when)
 			}
 		}
-		if got := at.isComplete(false, at.saving.scanner.last.written); got != want {
+		if got := at.isSaveComplete(false, at.checkpoints.scanner.listing.lastWrite); got != want {
 			t.Errorf("%s: complete: %v", steps, got)
 		}
 	}
@@ -167,11 +167,11 @@ func TestPauseEndsASaveOnlyIfValuesSeparateThePauses(t *testing.T) {
 // The script may save again while the worker records an announcement. The next agent must not take that record for one of the new files.
 func TestAnnouncementCoversOnlyTheFilesThatWereSeen(t *testing.T) {
 	at := newTestAttempt(t)
-	first := time.Now().Add(-at.up.Every)
+	first := time.Now().Add(-at.uploader.Every)
 	save(t, at, "state1", "1", first)
-	next := at.up.Attempt(at.Info)
-	next.checkAnnounced()
-	if !next.isCurrent(at.scan(true).written) || next.isCurrent(first.Add(time.Millisecond)) {
-		t.Errorf("the next agent takes the announcement to cover writes until %v, want %v", next.saving.announcing, first)
+	next := at.uploader.Attempt(at.Info)
+	next.readAnnouncement()
+	if !next.isWriteAnnounced(at.scanCheckpointDir(true).lastWrite) || next.isWriteAnnounced(first.Add(time.Millisecond)) {
+		t.Errorf("the next agent takes the announcement to cover writes until %v, want %v", next.checkpoints.announcedWrite, first)
 	}
 }

@@ -12,13 +12,14 @@ import (
 // every complete checkpoint counts as wanted.
 func (u *Uploader) HoldsOnlyCopy(ctx context.Context) bool {
 	u.mu.Lock()
-	complete := slices.ContainsFunc(u.unsent, func(d *localDir) bool { return d.Complete })
+	complete := slices.ContainsFunc(u.unsentDirs, func(d *localDir) bool { return d.Complete })
 	u.mu.Unlock()
 	if !complete || u.Transfer == nil {
 		return false
 	}
-	dirs, orders, err := u.report(ctx)
+	dirs, orders, err := u.reportFiles(ctx)
 	if err != nil {
+		// Compatibility: needed for releases up to 1d76eb96.
 		return !errors.Is(err, errors.ErrUnsupported) // an older coordinator never asks for one
 	}
 	return slices.Contains(orders.Unsent[:min(len(dirs), len(orders.Unsent))], sweeps.DispositionUpload)

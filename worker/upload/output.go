@@ -14,24 +14,24 @@ import (
 // The last checkpoint of a finished trial is its output, which the coordinator keeps if the trial is the best.
 
 // OutputHint returns a warning if the output of a finished attempt did not reach the coordinator, and the coordinator does not know
-// that from a report. Call it only after Done has returned true.
+// that from a report. Call it only after IsDone has returned true.
 func (at *Attempt) OutputHint() sweeps.Hint {
-	at.up.mu.Lock()
-	defer at.up.mu.Unlock()
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
 	return at.outputHint
 }
 
 // includeFinalFiles extends the last checkpoint that a finished script announced to the whole directory, if the script saved anything
 // besides its numbered checkpoints. That is usually the final or the best model.
 func (at *Attempt) includeFinalFiles() {
-	s := &at.saving
-	if !s.reader.Named || at.Task.Trainer != "" || !at.finished() {
+	s := &at.checkpoints
+	if !s.reader.Named || at.Task.Trainer != "" || !at.hasFinished() {
 		return
 	}
-	var last announced
-	if fileio.ReadJSON(filepath.Join(at.Dir, announcedFile), &last) == nil && last.Name != "" && hasOtherFiles(at.CheckpointDir, last.Name) {
+	var last announcement
+	if fileio.ReadJSON(filepath.Join(at.Dir, announcementFile), &last) == nil && last.Name != "" && hasOtherFiles(at.CheckpointDir, last.Name) {
 		last.Name = protocol.WholeFolder
-		s.announced = &last
+		s.announcement = &last
 	}
 }
 
@@ -41,7 +41,7 @@ func hasOtherFiles(dir, checkpoint string) bool {
 	entries, _ := os.ReadDir(dir) // packing reports an unreadable directory
 	for _, e := range entries {
 		found := false
-		if !strings.HasPrefix(e.Name(), ".") && unnumbered(e.Name()) != unnumbered(top) {
+		if !strings.HasPrefix(e.Name(), ".") && withoutDigits(e.Name()) != withoutDigits(top) {
 			eachFile(filepath.Join(dir, e.Name()), func(string, fs.FileInfo) { found = true })
 		}
 		if found {
@@ -51,7 +51,7 @@ func hasOtherFiles(dir, checkpoint string) bool {
 	return nested && hasOtherFiles(filepath.Join(dir, top), rest)
 }
 
-// unnumbered returns a name without its digits.
-func unnumbered(name string) string {
+// withoutDigits returns a name without its digits.
+func withoutDigits(name string) string {
 	return strings.Join(strings.FieldsFunc(name, func(r rune) bool { return r >= '0' && r <= '9' }), "")
 }

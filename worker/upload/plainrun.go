@@ -17,18 +17,18 @@ import (
 // contrary. It does not guess at what the output cannot show, such as a schedule; the coordinator flags every continued trial for that.
 // The coordinator also adds the command that reruns the trial.
 
-const countOn = "make the script load its checkpoint, continue counting from its step, and stop at the total length"
+const continueCountingHint = "make the script load its checkpoint, continue counting from its step, and stop at the total length"
 
 // resumedCurve is a metric's curve before and after a resume.
 type resumedCurve struct {
-	before []exec.Placed // inherited with the checkpoint
-	own    []exec.Placed // reported by the attempt
+	inheritedPoints []exec.Placed // inherited with the checkpoint
+	newPoints       []exec.Placed // reported by the attempt
 }
 
 // curveOf returns the curve of a metric of the attempt, which has ended. It is empty if it cannot be read.
-func (at *Attempt) curveOf(metric string, r restored, read exec.Position) resumedCurve {
-	end := at.moment()
-	end.Step, end.Finished = unstepped, true
+func (at *Attempt) curveOf(metric string, r restoreRecord, read exec.Position) resumedCurve {
+	end := at.currentMoment()
+	end.Step, end.Finished = noStep, true
 	before, err := at.Output.CurveAt(metric, exec.Moment{Report: r.Report, Step: math.MinInt64}, time.Time{})
 	var all []exec.Placed
 	if err == nil {
@@ -47,50 +47,52 @@ func (at *Attempt) curveOf(metric string, r restored, read exec.Position) resume
 	return resumedCurve{before, all[kept:]}
 }
 
-// progress is how far the training had moved the metric at the checkpoint. If there was only one value, the attempt's first step stands in.
-func (c resumedCurve) progress() float64 {
+// changeAtCheckpoint is how far the training had moved the metric at the checkpoint. If there was only one value, the attempt's first step stands in.
+func (c resumedCurve) changeAtCheckpoint() float64 {
 	switch {
-	case len(c.before) > 1:
-		return c.before[len(c.before)-1].Value - c.before[0].Value
-	case len(c.own) > 1:
-		return c.own[1].Value - c.own[0].Value
+	case len(c.inheritedPoints) > 1:
+		return c.inheritedPoints[len(c.inheritedPoints)-1].Value - c.inheritedPoints[0].Value
+	case len(c.newPoints) > 1:
+		return c.newPoints[1].Value - c.newPoints[0].Value
 	}
 	return 0
 }
 
-// repeats reports whether the attempt reproduced the earlier values, up to the noise of a run that is not deterministic.
-func (c resumedCurve) repeats() bool {
+// repeatsInheritedValues reports whether the attempt reproduced the earlier values, up to the noise of a run that is not deterministic.
+func (c resumedCurve) repeatsInheritedValues() bool {
 	const tolerance = 0.1
-	n := min(len(c.before), len(c.own))
+	n := min(len(c.inheritedPoints), len(c.newPoints))
 	for i := range n {
-		if deviation := math.Abs(c.own[i].Value - c.before[i].Value); !(deviation <= tolerance*math.Abs(c.progress())) {
+		if deviation := math.Abs(c.newPoints[i].Value - c.inheritedPoints[i].Value); !(deviation <= tolerance*math.Abs(c.changeAtCheckpoint())) {
 			return false
 		}
 	}
 	// A constant curve is the same with and without the checkpoint.
-	return n > 0 && (len(c.before) == 1 || slices.ContainsFunc(c.before, func(p exec.Placed) bool { return p.Value != c.before[0].Value }))
+	return n > 0 && (len(c.inheritedPoints) == 1 || slices.ContainsFunc(c.inheritedPoints, func(p exec.Placed) bool { return p.Value != c.inheritedPoints[0].Value }))
 }
 
-// beginsAhead reports whether the attempt's first values are all closer to those of a trained model than to those of a new one.
-func (c resumedCurve) beginsAhead() bool {
+// startsFromTrainedModel reports whether the attempt's first values are all closer to those of a trained model than to those of a new one.
+func (c resumedCurve) startsFromTrainedModel() bool {
 	const first = 5 // a single one may be noise, and later ones may overfit
-	if len(c.before) == 0 || len(c.own) == 0 || c.progress() == 0 {
+	if len(c.inheritedPoints) == 0 || len(c.newPoints) == 0 || c.changeAtCheckpoint() == 0 {
 		return false
 	}
-	return !slices.ContainsFunc(c.own[:min(first, len(c.own))], func(p exec.Placed) bool { return !((p.Value-c.before[0].Value)/c.progress() > 0.5) })
+	return !slices.ContainsFunc(c.newPoints[:min(first, len(c.newPoints))], func(p exec.Placed) bool { return !((p.Value-c.inheritedPoints[0].Value)/c.changeAtCheckpoint() > 0.5) })
 }
 
-// mayHaveLoaded reports whether a script that counted from the beginning may have trained on top of its checkpoint. One that was given
+// mayHaveLoadedCheckpoint reports whether a script that counted from the beginning may have trained on top of its checkpoint. One that was given
 // the checkpoint must show that it did not. Most others ignore their directory, so they must show that they did.
-func (at *Attempt) mayHaveLoaded(r restored, curves ...resumedCurve) bool {
+func (at *Attempt) mayHaveLoadedCheckpoint(r restoreRecord, curves ...resumedCurve) bool {
 	if at.Task.Trainer != "" || r.Largest == 0 {
 		return false
 	}
-	return slices.ContainsFunc(curves, func(c resumedCurve) bool { return !c.repeats() && (r.Passed || c.beginsAhead()) })
+	return slices.ContainsFunc(curves, func(c resumedCurve) bool {
+		return !c.repeatsInheritedValues() && (r.Passed || c.startsFromTrainedModel())
+	})
 }
 
-// checkRestart warns about an attempt whose values have replaced the inherited curves.
-func (at *Attempt) checkRestart(r restored, out sweeps.Outcome, read exec.Position) {
+// warnOfRestart warns about an attempt whose values have replaced the inherited curves.
+func (at *Attempt) warnOfRestart(r restoreRecord, out sweeps.Outcome, read exec.Position) {
 	metrics := []string{at.Task.Objective}
 	if _, restarted := read.Resumed.Restarted[at.Task.Objective]; !restarted {
 		metrics = slices.DeleteFunc(slices.Sorted(maps.Keys(read.Resumed.Restarted)), func(m string) bool { return read.Resumed.Restarted[m] < 2 })
@@ -99,9 +101,11 @@ func (at *Attempt) checkRestart(r restored, out sweeps.Outcome, read exec.Positi
 	for _, metric := range metrics {
 		curves = append(curves, at.curveOf(metric, r, read))
 	}
-	epochs := lengthOf(numbersIn(at.Params), "epoch")
-	isRemainder := func(c resumedCurve) bool { return out.OK() && float64(len(c.before)+len(c.own)) == epochs }
-	loaded := at.mayHaveLoaded(r, curves...)
+	epochs := trainingLength(numericParams(at.Params), "epoch")
+	isRemainder := func(c resumedCurve) bool {
+		return out.OK() && float64(len(c.inheritedPoints)+len(c.newPoints)) == epochs
+	}
+	loaded := at.mayHaveLoadedCheckpoint(r, curves...)
 	if r.Inherited {
 		at.warn(sweeps.WarnNotContinued,
 			"counted its steps from the beginning instead of continuing another trial: the script ignored the checkpoint, or trained for the full length again", r.resumeHint(loaded))
@@ -111,45 +115,45 @@ func (at *Attempt) checkRestart(r restored, out sweeps.Outcome, read exec.Positi
 	case !loaded: // beside WarnNotContinued, this tells the coordinator that the trial is a plain run
 		at.warn(sweeps.WarnRestarted, "did not resume from its checkpoint: it trained from the beginning, and its earlier values were replaced", r.resumeHint(false))
 	case slices.ContainsFunc(curves, isRemainder):
-		at.warn(sweeps.WarnRestarted, "counted its remaining epochs from the beginning after it resumed, so its earlier values were replaced", countOn)
+		at.warn(sweeps.WarnRestarted, "counted its remaining epochs from the beginning after it resumed, so its earlier values were replaced", continueCountingHint)
 	default:
-		at.warn(sweeps.WarnDiscontinuous, "may have trained longer than a plain run: it got its checkpoint, and then counted its steps from the beginning", countOn)
+		at.warn(sweeps.WarnDiscontinuous, "may have trained longer than a plain run: it got its checkpoint, and then counted its steps from the beginning", continueCountingHint)
 	}
 }
 
 // resumeHint says how to make a script resume that counted from the beginning.
-func (r restored) resumeHint(loaded bool) string {
+func (r restoreRecord) resumeHint(loaded bool) string {
 	switch {
 	case loaded || r.Passed:
-		return countOn
+		return continueCountingHint
 	case r.Asked:
 		return "none of the restored files was recognized as the checkpoint; name it in the report file, or give the macro a pattern that matches it"
 	}
 	return "pass the checkpoint to the script if it has an option for that, as in `resume_from_checkpoint: {value: \"${resume}\"}`"
 }
 
-// checkLength warns if a successful attempt that kept the inherited curves trained for another length than a plain run.
-func (at *Attempt) checkLength(r restored, read exec.Position) {
-	objective, params := at.Task.Objective, numbersIn(at.Params)
+// warnOfWrongLength warns if a successful attempt that kept the inherited curves trained for another length than a plain run.
+func (at *Attempt) warnOfWrongLength(r restoreRecord, read exec.Position) {
+	objective, params := at.Task.Objective, numericParams(at.Params)
 	if r.Inherited && at.Task.Continued && read.Resumed.Line > 0 && read.Has(objective) && !read.Resumed.Joined[objective] {
-		at.warn(sweeps.WarnDiscontinuous, "has only the result of the shorter trial that it continued, because it reported no new "+objective, countOn)
+		at.warn(sweeps.WarnDiscontinuous, "has only the result of the shorter trial that it continued, because it reported no new "+objective, continueCountingHint)
 	}
 	c := at.curveOf(objective, r, read)
-	if length, end := c.addedLength(params); length != "" {
+	if length, end := c.extraTrainingLength(params); length != "" {
 		at.warn(sweeps.WarnDiscontinuous,
-			fmt.Sprintf("may have trained longer than a plain run: after it resumed, it counted up to %.10g, although %s=%.10g", end, length, params[length]), countOn)
+			fmt.Sprintf("may have trained longer than a plain run: after it resumed, it counted up to %.10g, although %s=%.10g", end, length, params[length]), continueCountingHint)
 		return
 	}
 	var observed string
-	if name, length := at.recount(r, params); name != "" {
+	if name, length := at.restartedCounter(r, params); name != "" {
 		observed = fmt.Sprintf("it got its checkpoint at about %s %d, and then counted from the beginning up to %s=%.10g", name, r.Counters[name].Last, length, params[length])
-	} else if c.hasFullLength(lengthOf(params, "epoch")) {
-		observed = fmt.Sprintf("it got its checkpoint after %d values of %s, and then reported %d more, one for every epoch", len(c.before), objective, len(c.own))
+	} else if c.hasFullLength(trainingLength(params, "epoch")) {
+		observed = fmt.Sprintf("it got its checkpoint after %d values of %s, and then reported %d more, one for every epoch", len(c.inheritedPoints), objective, len(c.newPoints))
 	}
 	switch {
 	case observed == "":
-	case at.mayHaveLoaded(r, c):
-		at.warn(sweeps.WarnDiscontinuous, "may have trained longer than a plain run: "+observed, countOn)
+	case at.mayHaveLoadedCheckpoint(r, c):
+		at.warn(sweeps.WarnDiscontinuous, "may have trained longer than a plain run: "+observed, continueCountingHint)
 	default:
 		at.warn(sweeps.WarnRestarted, "did not resume from its checkpoint: "+observed, r.resumeHint(false))
 	}
@@ -159,42 +163,42 @@ func (at *Attempt) checkLength(r restored, read exec.Position) {
 // the start and the end, or several values in each epoch, must not explain that.
 func (c resumedCurve) hasFullLength(epochs float64) bool {
 	const extra = 3
-	return len(c.before) > extra && len(c.before) < len(c.own) && float64(len(c.own)) == epochs && c.own[0].Place == protocol.Nowhere
+	return len(c.inheritedPoints) > extra && len(c.inheritedPoints) < len(c.newPoints) && float64(len(c.newPoints)) == epochs && c.newPoints[0].Place == protocol.Nowhere
 }
 
-// addedLength returns the length parameter that the script trained for on top of its checkpoint, and where it ended; empty for none.
-func (c resumedCurve) addedLength(params map[string]float64) (name string, end float64) {
-	if len(c.before) == 0 || len(c.own) == 0 {
+// extraTrainingLength returns the length parameter that the script trained for on top of its checkpoint, and where it ended; empty for none.
+func (c resumedCurve) extraTrainingLength(params map[string]float64) (name string, end float64) {
+	if len(c.inheritedPoints) == 0 || len(c.newPoints) == 0 {
 		return "", 0
 	}
-	name, position := lengthIn(params, "epoch"), func(p exec.Placed) float64 { return p.Place.Epoch }
-	if name == "" || position(c.own[0]) < 0 {
+	name, position := lengthParameter(params, "epoch"), func(p exec.Placed) float64 { return p.Place.Epoch }
+	if name == "" || position(c.newPoints[0]) < 0 {
 		position = func(p exec.Placed) float64 { return p.Place.Step }
 		for _, unit := range unitPattern().FindAllString(counterUnits, -1) {
-			if other := lengthIn(params, unit); params[other] > params[name] {
+			if other := lengthParameter(params, unit); params[other] > params[name] {
 				name = other
 			}
 		}
 	}
-	length, end := params[name], position(c.own[len(c.own)-1])
+	length, end := params[name], position(c.newPoints[len(c.newPoints)-1])
 	gap := 0.0 // between two reports
-	for _, p := range slices.Backward(c.own) {
+	for _, p := range slices.Backward(c.newPoints) {
 		gap = end - position(p)
 		if gap != 0 {
 			break
 		}
 	}
-	if name == "" || gap <= 0 || position(c.own[0]) < 0 || end <= length || math.Abs(end-position(c.own[0])+gap-length) >= gap {
+	if name == "" || gap <= 0 || position(c.newPoints[0]) < 0 || end <= length || math.Abs(end-position(c.newPoints[0])+gap-length) >= gap {
 		return "", 0
 	}
 	// A plain run ends at a multiple of the length if it counts in a smaller unit, from one or from zero.
-	if math.Mod(end, length) < gap || math.Mod(end-position(c.before[0])+gap, length) < gap {
+	if math.Mod(end, length) < gap || math.Mod(end-position(c.inheritedPoints[0])+gap, length) < gap {
 		return "", 0
 	}
 	return name, end
 }
 
-func numbersIn(params sweeps.Params) map[string]float64 {
+func numericParams(params sweeps.Params) map[string]float64 {
 	numbers := map[string]float64{}
 	for _, leaf := range params.Leaves() {
 		switch v := leaf.Value.(type) {
@@ -209,5 +213,7 @@ func numbersIn(params sweeps.Params) map[string]float64 {
 	return numbers
 }
 
-// lengthOf returns the length of the training in a unit; 0 if no parameter gives it.
-func lengthOf(params map[string]float64, unit string) float64 { return params[lengthIn(params, unit)] }
+// trainingLength returns the length of the training in a unit; 0 if no parameter gives it.
+func trainingLength(params map[string]float64, unit string) float64 {
+	return params[lengthParameter(params, unit)]
+}

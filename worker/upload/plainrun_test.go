@@ -40,7 +40,7 @@ func resumeWarnings(t *testing.T, how, before, after string) sweeps.Warnings {
 		b, err := tail.Read(1000)
 		f.must(err)
 		if len(b.Points) == 0 {
-			next.checkResumed(next.restored(), sweeps.Outcome{Class: sweeps.ClassOK}, b.Next)
+			next.warnOfBadResume(next.readRestoreRecord(), sweeps.Outcome{Class: sweeps.ClassOK}, b.Next)
 			return next.warnings
 		}
 	}

@@ -21,7 +21,7 @@ import (
 //
 // After an error, the directory is still in its place.
 func (at *Attempt) Release() error {
-	s, dir := &at.saving, at.CheckpointDir
+	s, dir := &at.checkpoints, at.CheckpointDir
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	defer at.close()
@@ -30,17 +30,17 @@ func (at *Attempt) Release() error {
 	}
 	if at.applyResend(); at.mayHaveSaved() {
 		if !at.Stays {
-			at.conclude(context.Background()) // it reads no large files
+			at.takeFinalSnapshot(context.Background()) // it reads no large files
 		}
-		at.keepStaged(s.last)
-		if d := at.unsent(); d != nil {
-			return at.up.keepUnsent(d, dir, s.last)
+		at.keepSharedCopyLocally(s.snapshot)
+		if d := at.describeIfUnsent(); d != nil {
+			return at.uploader.keepUnsent(d, dir, s.snapshot)
 		}
-		if d := at.cacheable(); d != nil && at.up.keepCached(d, dir) == nil {
+		if d := at.describeIfCacheable(); d != nil && at.uploader.keepCached(d, dir) == nil {
 			return nil
 		}
-		if at.finished() {
-			at.up.uncache(func(d *localDir, _ int) bool { return d.Ref.TrialKey == at.Ref.TrialKey })
+		if at.hasFinished() {
+			at.uploader.evictCached(func(d *localDir, _ int) bool { return d.Ref.TrialKey == at.Ref.TrialKey })
 		}
 	}
 	at.Discard()
@@ -62,43 +62,43 @@ func (at *Attempt) Discard() {
 	}
 }
 
-// close frees what the uploads of the attempt hold. The caller holds saving.mu.
+// close frees what the uploads of the attempt hold. The caller holds checkpoints.mu.
 func (at *Attempt) close() {
-	s := &at.saving
+	s := &at.checkpoints
 	s.released = true
-	s.last.removeCopy()
+	s.snapshot.removeCopy()
 	if s.reader != nil {
 		_ = s.reader.Close() // opened for reading
 	}
-	at.up.mu.Lock()
-	_, reported := at.up.ending[at]
-	delete(at.up.ending, at)
-	local := len(at.up.unsent) > 0
-	at.up.mu.Unlock()
+	at.uploader.mu.Lock()
+	_, reported := at.uploader.soonUnsent[at]
+	delete(at.uploader.soonUnsent, at)
+	local := len(at.uploader.unsentDirs) > 0
+	at.uploader.mu.Unlock()
 	if reported || local { // the trial may have beaten or superseded an unsent checkpoint
-		at.up.RequestReport()
+		at.uploader.RequestReport()
 	}
 }
 
 // mayHaveSaved reports whether the attempt's script has run, and the sweep may want what it saved.
 func (at *Attempt) mayHaveSaved() bool {
-	at.up.mu.Lock()
+	at.uploader.mu.Lock()
 	out, ran := at.outcome, at.ran
-	at.up.mu.Unlock()
-	return at.up.Transfer != nil && ran && out != nil && !at.discards(*out)
+	at.uploader.mu.Unlock()
+	return at.uploader.Transfer != nil && ran && out != nil && !at.discardsCheckpoints(*out)
 }
 
-// unsent describes the checkpoint directory of an attempt that has been concluded, if it has work that exists nowhere else; nil otherwise.
-func (at *Attempt) unsent() *localDir {
-	s, l := &at.saving, at.scan(true)
-	d := &localDir{Ref: at.Ref, Trial: at.TrialID, Step: s.step, Size: l.size, Reason: at.failure()}
-	switch last := s.last; {
+// describeIfUnsent describes the checkpoint directory of an attempt that has been concluded, if it has work that exists nowhere else; nil otherwise.
+func (at *Attempt) describeIfUnsent() *localDir {
+	s, l := &at.checkpoints, at.scanCheckpointDir(true)
+	d := &localDir{Ref: at.Ref, Trial: at.TrialID, Step: s.step, Size: l.size, Reason: at.failureReason()}
+	switch last := s.snapshot; {
 	case last.isPending():
-		d.describe(last)
+		d.setCheckpoint(last)
 	case l.entries == 0:
 		return nil
-	case s.announced != nil && s.reader.Named: // it could not be packed
-	case last != nil && (s.reader.Named || !l.written.After(last.written)):
+	case s.announcement != nil && s.reader.Named: // it could not be packed
+	case last != nil && (s.reader.Named || !l.lastWrite.After(last.lastWrite)):
 		return nil
 	case last == nil && !at.changedSinceRestore(l):
 		return nil
@@ -108,17 +108,17 @@ func (at *Attempt) unsent() *localDir {
 
 // changedSinceRestore reports whether the script has saved anything itself.
 func (at *Attempt) changedSinceRestore(l listing) bool {
-	r := at.restored()
-	return r.Report == 0 || (l.written.After(r.Written) && at.advanced())
+	r := at.readRestoreRecord()
+	return r.Report == 0 || (l.lastWrite.After(r.Written) && at.hasProgressedSinceRestore())
 }
 
-// describe makes a snapshot the directory's checkpoint.
-func (d *localDir) describe(s *snapshot) {
+// setCheckpoint makes a snapshot the directory's checkpoint.
+func (d *localDir) setCheckpoint(s *snapshot) {
 	d.Complete = true
 	d.Name = s.Name
 	d.Step = s.Step
 	d.Tentative = s.ckpt.Tentative
-	d.lines = s.lines
+	d.report = s.report
 	d.Unclear, d.Pairing = s.ckpt.Unclear, s.ckpt.Pairing
 	if v := s.ckpt.Value; !math.IsNaN(v) && !math.IsInf(v, 0) {
 		d.Value = &v
@@ -128,15 +128,15 @@ func (d *localDir) describe(s *snapshot) {
 	}
 }
 
-// cacheable describes the checkpoint directory if it has what the coordinator acknowledged last, and another attempt may soon need
+// describeIfCacheable describes the checkpoint directory if it has what the coordinator acknowledged last, and another attempt may soon need
 // that here; nil otherwise.
-func (at *Attempt) cacheable() *localDir {
-	last := at.saving.last
+func (at *Attempt) describeIfCacheable() *localDir {
+	last := at.checkpoints.snapshot
 	if last == nil || !at.mayResumeHere() || !at.isUnchanged(last) {
 		return nil
 	}
-	d := &localDir{Ref: at.Ref, Trial: at.TrialID, Size: at.saving.scanner.last.size, Digest: last.ckpt.Digest}
-	if d.describe(last); !hasRoom(at.up.Dir, 2*d.Size) {
+	d := &localDir{Ref: at.Ref, Trial: at.TrialID, Size: at.checkpoints.scanner.listing.size, Digest: last.ckpt.Digest}
+	if d.setCheckpoint(last); !hasRoom(at.uploader.Dir, 2*d.Size) {
 		return nil
 	}
 	return d
@@ -145,22 +145,22 @@ func (at *Attempt) cacheable() *localDir {
 // reportUnsent tells the coordinator where the attempt's files will stay. It does so before the end is reported, so that the end of a
 // sweep already shows it.
 func (at *Attempt) reportUnsent(ctx context.Context, d *localDir) {
-	u := at.up
+	u := at.uploader
 	d.path = filepath.Join(u.unsentDir(), dirName(at.Ref))
 	u.mu.Lock()
-	u.ending[at] = d
+	u.soonUnsent[at] = d
 	u.mu.Unlock()
-	_, _, err := u.report(ctx)
+	_, _, err := u.reportFiles(ctx)
 	switch {
-	case at.finished() && (err != nil || !d.Complete):
-		hint := sweeps.Hintf(sweeps.WarnOutput, "the trial's final output was not uploaded, and stays in %s: %s", u.row(d).Location(), d.Reason)
+	case at.hasFinished() && (err != nil || !d.Complete):
+		hint := sweeps.Hintf(sweeps.WarnOutput, "the trial's final output was not uploaded, and stays in %s: %s", u.describeUnsent(d).Location(), d.Reason)
 		u.mu.Lock()
 		at.outputHint = hint
 		u.mu.Unlock()
-	case d.Complete, at.saving.last != nil, at.restored().Report > 0, at.saving.scanner.last.saved.IsZero():
-	case at.pointsAfter(exec.Moment{}, restoredFile):
+	case d.Complete, at.checkpoints.snapshot != nil, at.readRestoreRecord().Report > 0, at.checkpoints.scanner.listing.lastSave.IsZero():
+	case at.hasPointsAfter(exec.Moment{}, restoredFile):
 		at.warn(sweeps.WarnUnsaved,
-			fmt.Sprintf("has no resume point, because its files were not known to be a complete checkpoint; they remain in %s", u.row(d).Location()),
+			fmt.Sprintf("has no resume point, because its files were not known to be a complete checkpoint; they remain in %s", u.describeUnsent(d).Location()),
 			"name each checkpoint in the report file; see the guide \"Resume after a crash\"")
 	}
 }

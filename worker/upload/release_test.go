@@ -39,10 +39,10 @@ func TestReleaseDeletesOnlyAcknowledgedOrUnwantedCheckpoints(t *testing.T) {
 			f.wantEmpty(f.up.packedDir())
 			f.wantEmpty(filepath.Join(at.Dir, "checkpoints"))
 			f.startAgent("a")
-			if len(f.checkpoints) != c.uploaded || len(f.up.unsent) != c.unsent || len(f.up.cached) != c.cached {
-				t.Errorf("%d uploaded, %d unsent, %d cached; want %d, %d, %d", len(f.checkpoints), len(f.up.unsent), len(f.up.cached), c.uploaded, c.unsent, c.cached)
+			if len(f.checkpoints) != c.uploaded || len(f.up.unsentDirs) != c.unsent || len(f.up.cachedDirs) != c.cached {
+				t.Errorf("%d uploaded, %d unsent, %d cached; want %d, %d, %d", len(f.checkpoints), len(f.up.unsentDirs), len(f.up.cachedDirs), c.uploaded, c.unsent, c.cached)
 			}
-			for _, d := range slices.Concat(f.up.unsent, f.up.cached) {
+			for _, d := range slices.Concat(f.up.unsentDirs, f.up.cachedDirs) {
 				f.wantFile(d.path, "model", "weights 3")
 			}
 			if c.uploaded > 0 && f.lastCheckpoint().Final != c.class.Finishes() {
@@ -70,11 +70,11 @@ func TestEndWaitsForTheLastCheckpoint(t *testing.T) {
 			at := f.attempt(0, 1)
 			f.save(at, 3, 0.5)
 			at.End(sweeps.Outcome{Class: sweeps.ClassOK}, true, false)
-			if len(f.up.saving) == 0 {
+			if len(f.up.checkpointDue) == 0 {
 				t.Error("the end did not wake the uploader")
 			}
 			for i := 0; i < 2*MaxTries && !at.Done(); i++ {
-				at.saveCheckpoint(t.Context())
+				at.uploadCheckpointIfDue(t.Context())
 			}
 			if at.Done() != (c.tries > 0) || at.Done() && f.uploads != c.tries {
 				t.Errorf("done is %v after %d uploads, want %d", at.Done(), f.uploads, c.tries)
@@ -94,7 +94,7 @@ func TestAttemptThatSavedNothingEndsAtOnce(t *testing.T) {
 	at := f.attempt(0, 1)
 	at.Begin()
 	at.End(sweeps.Outcome{Class: sweeps.ClassOK}, true, false)
-	if !at.Done() || len(f.up.current()) != 0 {
+	if !at.Done() || len(f.up.activeAttempts()) != 0 {
 		t.Error("the end waits for the uploader")
 	}
 	f.must(os.Mkdir(filepath.Join(at.CheckpointDir, "empty"), 0o755))
@@ -109,7 +109,7 @@ func TestForgottenAttemptKeepsItsCheckpointWithoutAnUpload(t *testing.T) {
 	f.save(at, 3, 0.25)
 	at.End(sweeps.Outcome{Class: sweeps.ClassLost}, true, false)
 	at.Forget()
-	at.saveCheckpoint(t.Context())
+	at.uploadCheckpointIfDue(t.Context())
 	f.must(at.Release())
 	rows := f.reported()
 	if f.uploads != 0 || len(rows) != 1 || !rows[0].Complete || rows[0].Step != 3 || rows[0].Value == nil || *rows[0].Value != 0.25 {
@@ -151,12 +151,12 @@ func TestCheckpointIsSentAgainToARestoredCoordinator(t *testing.T) {
 	at := f.attempt(0, 1)
 	f.save(at, 3, 0.5)
 	at.End(sweeps.Outcome{Class: sweeps.ClassOK}, true, false)
-	at.saveCheckpoint(t.Context())
+	at.uploadCheckpointIfDue(t.Context())
 	clear(f.blobs)
 	if at.Resend(); at.Done() {
 		t.Error("the end does not wait for the second upload")
 	}
-	if at.saveCheckpoint(t.Context()); !at.Done() {
+	if at.uploadCheckpointIfDue(t.Context()); !at.Done() {
 		t.Error("the end still waits")
 	}
 	f.wantFile(f.download().CheckpointDir, "model", "weights 3")

@@ -26,7 +26,7 @@ const (
 )
 
 // RequestReport makes the uploader report its files soon.
-func (u *Uploader) RequestReport() { nudge(u.reporting) }
+func (u *Uploader) RequestReport() { wake(u.reportDue) }
 
 // manageFiles reports files and carries out orders until ctx is done.
 func (u *Uploader) manageFiles(ctx context.Context) {
@@ -41,14 +41,14 @@ func (u *Uploader) manageFiles(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-u.reporting:
+		case <-u.reportDue:
 		case <-tick.C:
-			u.uncache(func(d *localDir, _ int) bool { return time.Since(d.Kept) > maxUnused })
-			if !again && len(u.unprotected()) == stale && (time.Since(last) < idleEvery || !u.holdsFiles()) {
+			u.evictCached(func(d *localDir, _ int) bool { return time.Since(d.Kept) > maxUnused })
+			if !again && len(u.overdueUploads()) == stale && (time.Since(last) < idleEvery || !u.holdsFiles()) {
 				continue
 			}
 		}
-		last, stale = time.Now(), len(u.unprotected())
+		last, stale = time.Now(), len(u.overdueUploads())
 		again = u.reconcile(ctx, true)
 	}
 }
@@ -58,32 +58,33 @@ func (u *Uploader) Finish(ctx context.Context) {
 	if u.Transfer != nil && u.holdsFiles() {
 		u.reconcile(ctx, false)
 	}
-	for _, d := range u.unsent {
-		d.retry.unstage()
+	for _, d := range u.unsentDirs {
+		d.retrySnapshot.discardSharedCopy()
 	}
-	if dir, _, _ := u.sharing.place(); dir != "" {
-		_ = u.collectShared(ctx) // the next worker deletes what remains
+	if dir, _, _ := u.sharedState.location(); dir != "" {
+		_ = u.collectSharedGarbage(ctx) // the next worker deletes what remains
 	}
 }
 
 func (u *Uploader) holdsFiles() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return len(u.unsent)+len(u.cached)+u.reported > 0
+	return len(u.unsentDirs)+len(u.cachedDirs)+u.reportedCount > 0
 }
 
 // reconcile reports the worker's files, and carries out the orders. It reports whether it should be repeated soon.
 func (u *Uploader) reconcile(ctx context.Context, upload bool) (again bool) {
-	dirs, orders, err := u.report(ctx)
+	dirs, orders, err := u.reportFiles(ctx)
 	if err != nil {
+		// Compatibility: needed for releases up to 1d76eb96.
 		return !errors.Is(err, errors.ErrUnsupported) && u.holdsFiles() // an older coordinator gives no orders, so everything stays
 	}
-	u.uncache(func(d *localDir, _ int) bool { return slices.Contains(orders.Uncache, d.Ref.Sweep) })
+	u.evictCached(func(d *localDir, _ int) bool { return slices.Contains(orders.Uncache, d.Ref.Sweep) })
 	u.removeArtifacts(orders)
 	changed, waiting := false, false
 	for i, d := range dirs[:min(len(dirs), len(orders.Unsent))] {
 		switch order := orders.Unsent[i]; {
-		case order == sweeps.DispositionDelete, order == sweeps.DispositionUpload && upload && u.retry(ctx, d):
+		case order == sweeps.DispositionDelete, order == sweeps.DispositionUpload && upload && u.retryUpload(ctx, d):
 			u.dropUnsent(d)
 			changed = true
 		case order == sweeps.DispositionUpload:
@@ -91,32 +92,32 @@ func (u *Uploader) reconcile(ctx context.Context, upload bool) (again bool) {
 		}
 	}
 	if changed {
-		_, _, err = u.report(ctx)
+		_, _, err = u.reportFiles(ctx)
 	}
 	return waiting || changed || err != nil
 }
 
-// report sends the list of the worker's files. It returns the unsent directories, which the first dispositions refer to.
-func (u *Uploader) report(ctx context.Context) ([]*localDir, sweeps.FileOrders, error) {
-	u.sending.Lock() // a report must not overtake a newer one
-	defer u.sending.Unlock()
-	stale := u.unprotected()
+// reportFiles sends the list of the worker's files. It returns the unsent directories, which the first dispositions refer to.
+func (u *Uploader) reportFiles(ctx context.Context) ([]*localDir, sweeps.FileOrders, error) {
+	u.reportMu.Lock() // a report must not overtake a newer one
+	defer u.reportMu.Unlock()
+	stale := u.overdueUploads()
 	u.mu.Lock()
 	r := sweeps.FileReport{Worker: u.Worker, Since: u.ordersSince}
-	u.unsent = slices.DeleteFunc(u.unsent, func(d *localDir) bool { return !fileio.IsDir(d.path) }) // a user may have moved or deleted it
-	dirs := slices.Clone(u.unsent)
+	u.unsentDirs = slices.DeleteFunc(u.unsentDirs, func(d *localDir) bool { return !fileio.IsDir(d.path) }) // a user may have moved or deleted it
+	dirs := slices.Clone(u.unsentDirs)
 	for _, d := range dirs {
 		if d.unsaved {
 			_ = d.save() // repeated later
 		}
-		r.Unsent = append(r.Unsent, u.row(d))
+		r.Unsent = append(r.Unsent, u.describeUnsent(d))
 	}
-	for _, d := range u.ending {
+	for _, d := range u.soonUnsent {
 		if !slices.ContainsFunc(dirs, func(kept *localDir) bool { return kept.path == d.path }) {
-			r.Unsent = append(r.Unsent, u.row(d))
+			r.Unsent = append(r.Unsent, u.describeUnsent(d))
 		}
 	}
-	for _, d := range u.cached {
+	for _, d := range u.cachedDirs {
 		r.Cached = append(r.Cached, d.Ref.Sweep)
 	}
 	u.mu.Unlock()
@@ -129,29 +130,29 @@ func (u *Uploader) report(ctx context.Context) ([]*localDir, sweeps.FileOrders, 
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if err == nil {
-		u.reported = 0
+		u.reportedCount = 0
 	}
-	u.reported = max(u.reported, len(r.Unsent))
+	u.reportedCount = max(u.reportedCount, len(r.Unsent))
 	return dirs, orders, err
 }
 
-// row describes a directory for the coordinator.
-func (u *Uploader) row(d *localDir) sweeps.Unsent {
+// describeUnsent describes a directory for the coordinator.
+func (u *Uploader) describeUnsent(d *localDir) sweeps.Unsent {
 	return sweeps.Unsent{
 		Ref: d.Ref, Trial: d.Trial, Worker: u.Worker, WorkerName: u.Name, Path: d.path, Temporary: u.Temporary,
 		Complete: d.Complete, Step: d.Step, Value: d.Value, Size: d.Size, Reason: d.Reason,
 	}
 }
 
-// retry uploads the checkpoint of an unsent directory, and reports whether the coordinator has acknowledged it.
-func (u *Uploader) retry(ctx context.Context, d *localDir) bool {
+// retryUpload uploads the checkpoint of an unsent directory, and reports whether the coordinator has acknowledged it.
+func (u *Uploader) retryUpload(ctx context.Context, d *localDir) bool {
 	var refused string
 	var err error
-	if d.retry == nil {
-		d.retry, err = u.snapshotOf(d)
+	if d.retrySnapshot == nil {
+		d.retrySnapshot, err = u.snapshotOf(d)
 	}
 	if err == nil {
-		refused, err = u.send(ctx, d.Ref, d.retry)
+		refused, err = u.send(ctx, d.Ref, d.retrySnapshot)
 	}
 	switch {
 	case err == nil && refused == "":
@@ -162,8 +163,8 @@ func (u *Uploader) retry(ctx context.Context, d *localDir) bool {
 	case err != nil:
 		refused = err.Error()
 		if isOutdated(err) || errors.Is(err, sweeps.ErrInvalid) { // a user has changed its files
-			d.retry.unstage()
-			d.retry = nil
+			d.retrySnapshot.discardSharedCopy()
+			d.retrySnapshot = nil
 		}
 	}
 	u.mu.Lock()
@@ -176,7 +177,7 @@ func (u *Uploader) retry(ctx context.Context, d *localDir) bool {
 // snapshotOf is [localDir.snapshot] for a published directory.
 func (u *Uploader) snapshotOf(d *localDir) (*snapshot, error) {
 	u.mu.Lock()
-	copied := localDir{Ref: d.Ref, Name: d.Name, Step: d.Step, Value: d.Value, Tentative: d.Tentative, Packed: d.Packed, Links: d.Links, path: d.path, lines: d.lines}
+	copied := localDir{Ref: d.Ref, Name: d.Name, Step: d.Step, Value: d.Value, Tentative: d.Tentative, Packed: d.Packed, Links: d.Links, path: d.path, report: d.report}
 	copied.Unclear, copied.Pairing = d.Unclear, d.Pairing
 	u.mu.Unlock()
 	return copied.snapshot()
@@ -185,12 +186,12 @@ func (u *Uploader) snapshotOf(d *localDir) (*snapshot, error) {
 // dropUnsent deletes an unsent directory that the coordinator has acknowledged or given up.
 func (u *Uploader) dropUnsent(d *localDir) {
 	u.mu.Lock()
-	i := slices.Index(u.unsent, d)
+	i := slices.Index(u.unsentDirs, d)
 	if i >= 0 {
-		u.unsent = slices.Delete(u.unsent, i, i+1)
+		u.unsentDirs = slices.Delete(u.unsentDirs, i, i+1)
 	}
 	u.mu.Unlock()
-	if d.retry.unstage(); i < 0 {
+	if d.retrySnapshot.discardSharedCopy(); i < 0 {
 		return // another directory has its path now
 	}
 	if err := d.remove(); err != nil {

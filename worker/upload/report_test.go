@@ -100,8 +100,8 @@ func TestIdleWorkerReportsRarelyAndExpiresItsCache(t *testing.T) {
 		f.reportsMu.Lock()
 		n := len(f.reports)
 		f.reportsMu.Unlock()
-		if n < 9 || n > 11 || isEmpty(f.up.cachedDir()) {
-			t.Errorf("%d reports in 10 intervals; cache empty: %v", n, isEmpty(f.up.cachedDir()))
+		if n < 9 || n > 11 || isEmptyDir(f.up.cachedDir()) {
+			t.Errorf("%d reports in 10 intervals; cache empty: %v", n, isEmptyDir(f.up.cachedDir()))
 		}
 		pass(maxUnused)
 		f.wantEmpty(f.up.cachedDir())

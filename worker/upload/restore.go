@@ -24,7 +24,7 @@ import (
 // After an error the script must not start, because it would train from the beginning; [Attempt.Resumption] tells the coordinator.
 func (at *Attempt) Restore(ctx context.Context, start wire.Start) error {
 	hasNoCheckpoint := start.From == nil && start.LocalSince == 0
-	if at.up.Transfer == nil || hasNoCheckpoint {
+	if at.uploader.Transfer == nil || hasNoCheckpoint {
 		return nil
 	}
 	err := at.restore(ctx, start)
@@ -38,13 +38,13 @@ func (at *Attempt) Restore(ctx context.Context, start wire.Start) error {
 			"check the coordinator's disk and its --checkpoint-quota")
 		return nil
 	}
-	at.up.mu.Lock()
-	defer at.up.mu.Unlock()
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
 	at.unrestored = true
 	if !unusable {
-		return fmt.Errorf("worker %s cannot restore the checkpoint: %w", at.up.Name, err)
+		return fmt.Errorf("worker %s cannot restore the checkpoint: %w", at.uploader.Name, err)
 	}
-	at.unusable = start.From.Digest
+	at.unusableDigest = start.From.Digest
 	if errors.Is(err, sweeps.ErrNotFound) {
 		return fmt.Errorf("the checkpoint of step %d is no longer stored", start.From.Step)
 	}
@@ -52,7 +52,7 @@ func (at *Attempt) Restore(ctx context.Context, start wire.Start) error {
 }
 
 func (at *Attempt) restore(ctx context.Context, start wire.Start) error {
-	u, report := at.up, exec.ReportFile(at.Dir)
+	u, report := at.uploader, exec.ReportFile(at.Dir)
 	if d := at.newestUnsent(start); d != nil {
 		s, err := u.snapshotOf(d)
 		if err == nil {
@@ -63,7 +63,7 @@ func (at *Attempt) restore(ctx context.Context, start wire.Start) error {
 		}
 		if err == nil {
 			at.Log.Info("resuming from an unsent checkpoint", "step", d.Step, "dir", d.path)
-			return at.noteRestored(s.ckpt, d.path)
+			return at.recordRestore(s.ckpt, d.path)
 		}
 		isDamaged := isOutdated(err) || errors.Is(err, bundle.ErrCorrupt)
 		if !isDamaged || ctx.Err() != nil {
@@ -72,7 +72,7 @@ func (at *Attempt) restore(ctx context.Context, start wire.Start) error {
 		if !fileio.IsDir(d.path) { // it was just uploaded or superseded, so the coordinator has a newer checkpoint than Start names
 			return fmt.Errorf("%s was removed meanwhile", d.path)
 		}
-		u.distrust(d.path)
+		u.markIncomplete(d.path)
 		at.clearRestored()
 	}
 	if start.From == nil {
@@ -93,7 +93,7 @@ func (at *Attempt) restore(ctx context.Context, start wire.Start) error {
 		}
 	}
 	at.Log.Info("resuming from a checkpoint", "step", from.Step, "fetched", fetched)
-	return at.noteRestored(from, "")
+	return at.recordRestore(from, "")
 }
 
 // newestUnsent returns the trial's newest complete unsent directory on this machine that the coordinator allows; nil for none.
@@ -102,14 +102,14 @@ func (at *Attempt) newestUnsent(start wire.Start) (newest *localDir) {
 		return nil
 	}
 	var others []*localDir
-	for _, dir := range siblingDirs(at.up.Home) {
-		if dir != at.up.Dir {
+	for _, dir := range agentDirs(at.uploader.Home) {
+		if dir != at.uploader.Dir {
 			others = append(others, readLocalDirs(filepath.Join(dir, unsentName))...)
 		}
 	}
-	at.up.mu.Lock()
-	defer at.up.mu.Unlock()
-	for _, d := range slices.Concat(at.up.unsent, others) {
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
+	for _, d := range slices.Concat(at.uploader.unsentDirs, others) {
 		allowed := d.Ref.TrialKey == at.Ref.TrialKey && d.Trial == at.TrialID && d.Ref.Attempt >= start.LocalSince && d.Ref.Attempt < at.Ref.Attempt
 		older := start.From != nil && start.From.Attempt == d.Ref.Attempt && start.From.Step > d.Step
 		if allowed && !older && d.Complete && fileio.IsDir(d.path) && (newest == nil || d.Ref.Attempt > newest.Ref.Attempt) {
@@ -119,11 +119,11 @@ func (at *Attempt) newestUnsent(start wire.Start) (newest *localDir) {
 	return newest
 }
 
-// distrust records that no attempt can resume from an unsent directory. Its files stay.
-func (u *Uploader) distrust(path string) {
+// markIncomplete records that no attempt can resume from an unsent directory. Its files stay.
+func (u *Uploader) markIncomplete(path string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	all := slices.Concat(u.unsent, readLocalDirs(filepath.Dir(path))) // it may belong to another agent of the home
+	all := slices.Concat(u.unsentDirs, readLocalDirs(filepath.Dir(path))) // it may belong to another agent of the home
 	if i := slices.IndexFunc(all, func(d *localDir) bool { return d.path == path }); i >= 0 {
 		all[i].Complete = false
 		_ = all[i].save() // repeated later
@@ -133,11 +133,11 @@ func (u *Uploader) distrust(path string) {
 
 // restoreCached restores a checkpoint from the cache, whichever trial left it, and reports whether it could.
 func (at *Attempt) restoreCached(ctx context.Context, digest string) bool {
-	u := at.up
+	u := at.uploader
 	var d *localDir
 	u.mu.Lock()
-	if i := slices.IndexFunc(u.cached, func(d *localDir) bool { return d.Digest == digest }); i >= 0 {
-		d = u.cached[i]
+	if i := slices.IndexFunc(u.cachedDirs, func(d *localDir) bool { return d.Digest == digest }); i >= 0 {
+		d = u.cachedDirs[i]
 		d.Kept = time.Now() // so that it is removed last
 	}
 	u.mu.Unlock()
@@ -151,7 +151,7 @@ func (at *Attempt) restoreCached(ctx context.Context, digest string) bool {
 	}
 	if err != nil {
 		at.clearRestored()
-		u.uncache(func(other *localDir, _ int) bool { return other == d })
+		u.evictCached(func(other *localDir, _ int) bool { return other == d })
 	}
 	return err == nil
 }

@@ -23,7 +23,7 @@ func TestRestoreChoosesTheNewestAllowedCheckpoint(t *testing.T) {
 	}{
 		{"the latest unsent one", func(*fixture, *Attempt, *wire.Start) {}, "weights 7"},
 		{"without an uploaded one", func(_ *fixture, _ *Attempt, s *wire.Start) { s.From = nil }, "weights 7"},
-		{"of another agent of the home", func(f *fixture, at *Attempt, _ *wire.Start) { f.startAgent("b"); at.up = f.up }, "weights 7"},
+		{"of another agent of the home", func(f *fixture, at *Attempt, _ *wire.Start) { f.startAgent("b"); at.uploader = f.up }, "weights 7"},
 		{"local ones are not allowed", func(_ *fixture, _ *Attempt, s *wire.Start) { s.LocalSince = 0 }, "weights 3"},
 		{"not from before a fresh rerun", func(_ *fixture, _ *Attempt, s *wire.Start) { s.From, s.LocalSince = nil, 4 }, ""},
 		{"not of other parameters", func(_ *fixture, at *Attempt, _ *wire.Start) { at.TrialID = "other" }, "weights 3"},
@@ -54,7 +54,7 @@ func TestCacheSavesTheDownloadUnlessItIsCorrupt(t *testing.T) {
 	f.run(0, 1, 3, sweeps.ClassExit)
 	for downloads, cached := range []string{"", "weights X"} {
 		if cached != "" {
-			f.write(f.up.cached[0].path, "model", cached)
+			f.write(f.up.cachedDirs[0].path, "model", cached)
 		}
 		at := f.attempt(int64(downloads), 2)
 		f.must(at.Restore(t.Context(), wire.Start{From: f.lastCheckpoint()}))
@@ -153,16 +153,16 @@ func TestInheritedValuesDoNotMakePausesRegular(t *testing.T) {
 	f := newFixture(t)
 	f.run(0, 1, 3, sweeps.ClassExit)
 	at := f.download()
-	if at.restored().Report == 0 {
+	if at.readRestoreRecord().Report == 0 {
 		t.Fatal("the attempt has inherited no report")
 	}
-	at.noteRest() // the script has written its configuration
+	at.recordPause() // the script has written its configuration
 	f.report(at, `{"step":4,"loss":0.4}`)
-	if at.noteRest(); at.saving.rhythm.isRegular() {
+	if at.recordPause(); at.checkpoints.pattern.isRegular() {
 		t.Error("the pauses are regular after only one epoch of this attempt")
 	}
 	f.report(at, `{"step":5,"loss":0.3}`)
-	if at.noteRest(); !at.saving.rhythm.isRegular() {
+	if at.recordPause(); !at.checkpoints.pattern.isRegular() {
 		t.Error("the pauses are not regular after two epochs of this attempt")
 	}
 }

@@ -18,8 +18,8 @@ import (
 // restoredFile describes the checkpoint that an attempt resumed from, for the agent that reports the attempt's end.
 const restoredFile = "restored.json"
 
-// restored is the content of restoredFile. It is zero for an attempt that did not resume.
-type restored struct {
+// restoreRecord is the content of restoredFile. It is zero for an attempt that did not resume.
+type restoreRecord struct {
 	Report    int64     `json:"report"`               // the length of the inherited report
 	Written   time.Time `json:"written"`              // the time of the newest file
 	Largest   int64     `json:"largest"`              // the size of the largest file that is no log
@@ -32,14 +32,14 @@ type restored struct {
 	Counters  counters  `json:"counters,omitempty"`   // those that were printed before the checkpoint
 }
 
-// noteRestored records what the attempt has inherited, so that its own work can be told apart.
-func (at *Attempt) noteRestored(from sweeps.Checkpoint, local string) error {
+// recordRestore records what the attempt has inherited, so that its own work can be told apart.
+func (at *Attempt) recordRestore(from sweeps.Checkpoint, local string) error {
 	report := exec.ReportFile(at.Dir)
 	lines, err := os.ReadFile(report)
 	if err != nil {
 		return err
 	}
-	r := restored{Local: local, Inherited: from.Attempt == 0}
+	r := restoreRecord{Local: local, Inherited: from.Attempt == 0}
 	if at.Task.Trainer == "" && !at.Stays {
 		r.Counters = savedCounters(lines)
 		before := protocol.Directory(lines)
@@ -53,32 +53,32 @@ func (at *Attempt) noteRestored(from sweeps.Checkpoint, local string) error {
 		}
 	}
 	if !r.Inherited || at.Task.Trainer == "" { // a built-in trainer that continues another trial may count its steps from the beginning
-		lines = at.withContinued(protocol.WithResumed(lines), r.Inherited)
+		lines = at.withContinuationMark(protocol.WithResumed(lines), r.Inherited)
 		if err := os.WriteFile(report, lines, 0o644); err != nil {
 			return err
 		}
 	}
 	r.Report = int64(len(lines))
 	r.Signature = at.list(at.CheckpointDir, func(_ string, info fs.FileInfo) {
-		r.Written = later(r.Written, info.ModTime())
+		r.Written = laterOf(r.Written, info.ModTime())
 		if !hasLogName(info.Name()) {
 			r.Largest = max(r.Largest, info.Size())
 		}
 	}).signature
 	return errors.Join(
 		fileio.ReplaceJSON(filepath.Join(at.Dir, restoredFile), r),
-		fileio.ReplaceJSON(filepath.Join(at.Dir, announcedFile), announced{At: exec.Moment{Report: r.Report}}),
+		fileio.ReplaceJSON(filepath.Join(at.Dir, announcementFile), announcement{At: exec.Moment{Report: r.Report}}),
 	)
 }
 
-func (at *Attempt) restored() (r restored) {
+func (at *Attempt) readRestoreRecord() (r restoreRecord) {
 	_ = fileio.ReadJSON(filepath.Join(at.Dir, restoredFile), &r) // most attempts do not resume
 	return r
 }
 
 // NoteResumeMacro records that the attempt's command has a macro for the restored checkpoint, and whether the macro had a value.
 func (at *Attempt) NoteResumeMacro(found bool) {
-	r := at.restored()
+	r := at.readRestoreRecord()
 	if r.Report == 0 {
 		return
 	}
@@ -88,10 +88,10 @@ func (at *Attempt) NoteResumeMacro(found bool) {
 	}
 }
 
-// advanced reports whether the checkpoint directory may hold more than the checkpoint that the attempt resumed from. Scripts write
+// hasProgressedSinceRestore reports whether the checkpoint directory may hold more than the checkpoint that the attempt resumed from. Scripts write
 // small files when they start, and those must not turn an unusable checkpoint into a new one.
-func (at *Attempt) advanced() bool {
-	r := at.restored()
+func (at *Attempt) hasProgressedSinceRestore() bool {
+	r := at.readRestoreRecord()
 	saved := r.Report == 0
 	if !saved {
 		eachFile(at.CheckpointDir, func(path string, info fs.FileInfo) {
@@ -99,54 +99,54 @@ func (at *Attempt) advanced() bool {
 			saved = saved || isNewSave
 		})
 	}
-	return saved || at.pointsAfter(exec.Moment{Report: r.Report}, restoredFile)
+	return saved || at.hasPointsAfter(exec.Moment{Report: r.Report}, restoredFile)
 }
 
 // warn records a warning for the user, which is sent with the end of the attempt.
 func (at *Attempt) warn(kind sweeps.WarningKind, problem, fix string) {
 	at.Log.Info("the trial "+problem, "hint", fix)
-	at.up.mu.Lock()
-	defer at.up.mu.Unlock()
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
 	if !slices.ContainsFunc(at.warnings, func(w sweeps.Warning) bool { return w.Kind == kind }) {
 		at.warnings = append(at.warnings, sweeps.Warning{Kind: kind, Trial: at.Ref.Index, Problem: problem, Fix: fix})
 	}
 }
 
-// Resumption returns what the coordinator needs to know about the checkpoints of an attempt that is Done; nil for nothing. read is the
+// Resumption returns what the coordinator needs to know about the checkpoints of an attempt that is done; nil for nothing. read is the
 // position behind the attempt's last point.
 func (at *Attempt) Resumption(out sweeps.Outcome, read exec.Position) *sweeps.Resumption {
-	at.up.mu.Lock()
-	unrestored, unusable := at.unrestored, at.unusable
-	at.up.mu.Unlock()
+	at.uploader.mu.Lock()
+	unrestored, unusable := at.unrestored, at.unusableDigest
+	at.uploader.mu.Unlock()
 	if unrestored {
 		return &sweeps.Resumption{Unrestored: true, Unusable: unusable}
 	}
 	if at.Dir == "" || at.Stays {
 		return nil
 	}
-	var r restored
+	var r restoreRecord
 	crashed := out.Class == sweeps.ClassExit || out.Class == sweeps.ClassSignal
 	if crashed || read.Report.Offset > 0 {
-		r = at.restored()
+		r = at.readRestoreRecord()
 	}
-	at.checkResumed(r, out, read)
-	stalled := crashed && !at.pointsAfter(exec.Moment{Report: r.Report}, restoredFile)
+	at.warnOfBadResume(r, out, read)
+	stalled := crashed && !at.hasPointsAfter(exec.Moment{Report: r.Report}, restoredFile)
 	if stalled && r.Local != "" {
-		at.up.distrust(r.Local)
+		at.uploader.markIncomplete(r.Local)
 	}
-	at.up.mu.Lock()
-	defer at.up.mu.Unlock()
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
 	if !stalled && len(at.warnings) == 0 {
 		return nil
 	}
 	return &sweeps.Resumption{Stalled: stalled, Local: r.Local != "", Warnings: slices.Clone(at.warnings)}
 }
 
-// checkResumed warns about the ways in which an attempt did not continue from its checkpoint.
-func (at *Attempt) checkResumed(r restored, out sweeps.Outcome, read exec.Position) {
+// warnOfBadResume warns about the ways in which an attempt did not continue from its checkpoint.
+func (at *Attempt) warnOfBadResume(r restoreRecord, out sweeps.Outcome, read exec.Position) {
 	switch {
 	case r.Inherited && read.Resumed.ProvesRestart(at.Task.Objective), !r.Inherited && read.Resumed.StartedOver(at.Task.Objective):
-		at.checkRestart(r, out, read)
+		at.warnOfRestart(r, out, read)
 		return
 	case r.From != "" && !(r.Inherited && at.Task.Adjusted): // the members of a population copy each other's checkpoints all the time
 		fix := "scripts that store this path, such as Lightning's, forget their best model, so check which step it is from; " +
@@ -157,6 +157,6 @@ func (at *Attempt) checkResumed(r restored, out sweeps.Outcome, read exec.Positi
 		at.warn(sweeps.WarnMoved, fmt.Sprintf("resumed in %s, but its checkpoint was saved in %s", at.CheckpointDir, r.From), fix)
 	}
 	if r.Report > 0 && at.Task.Trainer == "" && out.OK() && at.Task.Objective != "" {
-		at.checkLength(r, read)
+		at.warnOfWrongLength(r, read)
 	}
 }

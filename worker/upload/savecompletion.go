@@ -17,89 +17,89 @@ import (
 // minSilence is the shortest time without a write after which the directory counts as complete even if the script prints nothing.
 const minSilence = 3 * time.Second
 
-// isComplete reports whether the checkpoint that was announced last may be uploaded. A script that names a checkpoint vouches for it.
+// isSaveComplete reports whether the checkpoint that was announced last may be uploaded. A script that names a checkpoint vouches for it.
 // For the whole directory there is only evidence, because a library may save several files with pauses in between. written is the
 // time of the last write to the directory.
-func (at *Attempt) isComplete(final bool, written time.Time) bool {
-	s := &at.saving
-	if s.announced == nil || s.reader.Named || at.finished() {
+func (at *Attempt) isSaveComplete(ended bool, written time.Time) bool {
+	s := &at.checkpoints
+	if s.announcement == nil || s.reader.Named || at.hasFinished() {
 		return true
 	}
-	if final && at.Task.StartsOver { // no attempt will resume from it
+	if ended && at.Task.StartsOver { // no attempt will resume from it
 		return true
 	}
 	if s.scanner.truncated {
 		return false
 	}
-	if s.busy.IsZero() {
-		s.busy = time.Now()
+	if s.busySince.IsZero() {
+		s.busySince = time.Now()
 	}
 	complete := at.continuedAfter(written)
-	if final {
+	if ended {
 		// savedBeforeExit comes first, because it may warn.
 		complete = at.savedBeforeExit(written) || complete || at.reportedAfterAnnouncement(written)
-	} else if time.Since(written) > max(3*at.up.Every, minSilence) {
+	} else if time.Since(written) > max(3*at.uploader.Every, minSilence) {
 		complete = true // a script may train without printing
 	}
-	if !complete || !at.advanced() {
+	if !complete || !at.hasProgressedSinceRestore() {
 		return false
 	}
-	s.busy = time.Time{}
+	s.busySince = time.Time{}
 	return true
 }
 
 // continuedAfter reports whether the script has kept working for so long after a write that its save must have ended.
 func (at *Attempt) continuedAfter(written time.Time) bool {
-	s := &at.saving
-	pause := at.up.Every
-	if time.Since(s.busy) > 3*pause { // a script that saves so often also saves quickly
+	s := &at.checkpoints
+	pause := at.uploader.Every
+	if time.Since(s.busySince) > 3*pause { // a script that saves so often also saves quickly
 		pause /= 10
 	}
-	if at.lastActive().Sub(written) >= pause {
+	if at.lastOutputTime().Sub(written) >= pause {
 		return true
 	}
-	return s.rhythm.isRegular() && at.workedUntil().Sub(written) >= s.rhythm.pause(at.up.Every)
+	return s.pattern.isRegular() && at.lastUndisturbedTime().Sub(written) >= s.pattern.minPause(at.uploader.Every)
 }
 
 // reportedAfterAnnouncement reports whether a write was announced, and the script has reported a metric since.
 func (at *Attempt) reportedAfterAnnouncement(written time.Time) bool {
-	return at.isCurrent(written) && at.pointsAfter(at.saving.announced.At, announcedFile)
+	return at.isWriteAnnounced(written) && at.hasPointsAfter(at.checkpoints.announcement.At, announcementFile)
 }
 
-// workedUntil returns the last time at which the script is known to have run undisturbed.
-func (at *Attempt) workedUntil() time.Time {
-	at.up.mu.Lock()
-	defer at.up.mu.Unlock()
+// lastUndisturbedTime returns the last time at which the script is known to have run undisturbed.
+func (at *Attempt) lastUndisturbedTime() time.Time {
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
 	switch {
-	case !at.signaled.IsZero():
-		return at.signaled
+	case !at.signalTime.IsZero():
+		return at.signalTime
 	case at.outcome == nil:
 		return time.Now()
 	}
 	return time.Time{} // it may have died long ago, in the middle of a save
 }
 
-// isCurrent reports whether the last announcement, or the restored checkpoint, covers a write to the checkpoint directory.
-func (at *Attempt) isCurrent(written time.Time) bool {
-	if !at.saving.announcing.IsZero() { // the script may have saved again between the scan and the announcement
-		return !written.After(at.saving.announcing)
+// isWriteAnnounced reports whether the last announcement, or the restored checkpoint, covers a write to the checkpoint directory.
+func (at *Attempt) isWriteAnnounced(written time.Time) bool {
+	if !at.checkpoints.announcedWrite.IsZero() { // the script may have saved again between the scan and the announcement
+		return !written.After(at.checkpoints.announcedWrite)
 	}
-	st, err := os.Stat(filepath.Join(at.Dir, announcedFile))
+	st, err := os.Stat(filepath.Join(at.Dir, announcementFile))
 	return err == nil && !written.After(st.ModTime())
 }
 
-// lastActive returns when the script last printed or reported something. The worker's own announcement does not count.
-func (at *Attempt) lastActive() time.Time {
+// lastOutputTime returns when the script last printed or reported something. The worker's own announcement does not count.
+func (at *Attempt) lastOutputTime() time.Time {
 	f, err := os.Open(exec.ReportFile(at.Dir))
 	if err != nil {
 		return exec.LastPrinted(at.Dir)
 	}
 	defer func() { _ = f.Close() }() // opened for reading
-	end := make([]byte, len(folderLine))
+	end := make([]byte, len(wholeDirectoryLine))
 	if st, err := f.Stat(); err == nil {
 		_, _ = f.ReadAt(end, st.Size()-int64(len(end))) // a shorter report has no announcement
 	}
-	if bytes.Equal(end, []byte(folderLine)) {
+	if bytes.Equal(end, []byte(wholeDirectoryLine)) {
 		return exec.LastPrinted(at.Dir)
 	}
 	return exec.LastWritten(at.Dir)
@@ -108,35 +108,35 @@ func (at *Attempt) lastActive() time.Time {
 // savedBeforeExit reports whether the script of an ended attempt was stopped, and did not die in the middle of a save. It warns if the grace
 // period cut a save short. The exit code alone is no evidence, because the process that gets it may be a shell or a launcher.
 func (at *Attempt) savedBeforeExit(written time.Time) bool {
-	const dying = 250 * time.Millisecond // a process that does not handle SIGTERM is dead after this long
-	at.up.mu.Lock()
+	const maxExitDelay = 250 * time.Millisecond // a process that does not handle SIGTERM is dead after this long
+	at.uploader.mu.Lock()
 	out := *at.outcome
-	signaled := at.signaled
-	ended := at.ended
-	at.up.mu.Unlock()
+	signaled := at.signalTime
+	ended := at.endTime
+	at.uploader.mu.Unlock()
 	if signaled.IsZero() {
 		return out.ExitCode == 0
 	}
-	since := written.Sub(signaled)
-	wroteAfterSignal := since > -clockTick
+	writeDelay := written.Sub(signaled)
+	wroteAfterSignal := writeDelay > -clockTick
 	killed := ended.Sub(signaled) >= at.Grace
 	switch {
-	case since < -at.up.Every && !killed: // it was not saving
+	case writeDelay < -at.uploader.Every && !killed: // it was not saving
 		return true
 	case killed && wroteAfterSignal && out.ExitCode != 0:
 		at.warn(sweeps.WarnUnsaved, fmt.Sprintf("was killed %s after SIGTERM, perhaps in the middle of saving a checkpoint", at.Grace),
 			"allow more time in the sweep file, as in `grace: 5m`")
 		return false
-	case out.ExitCode == 0, since > dying:
+	case out.ExitCode == 0, writeDelay > maxExitDelay:
 		return true
 	}
 	exitedWithoutSignal := out.ExitCode > 0 && out.ExitCode < 128
-	printedAfterWrite := !at.lastActive().Before(written)
+	printedAfterWrite := !at.lastOutputTime().Before(written)
 	return wroteAfterSignal && (exitedWithoutSignal || printedAfterWrite)
 }
 
-// pointsAfter reports whether the script has reported or printed a metric after a moment, at which a file of the attempt was written.
-func (at *Attempt) pointsAfter(then exec.Moment, file string) bool {
+// hasPointsAfter reports whether the script has reported or printed a metric after a moment, at which a file of the attempt was written.
+func (at *Attempt) hasPointsAfter(then exec.Moment, file string) bool {
 	var since time.Time
 	if st, err := os.Stat(filepath.Join(at.Dir, file)); err == nil {
 		since = st.ModTime()

@@ -19,12 +19,12 @@ import (
 // Otherwise, a save belongs to the value that is much nearer to it in time than the value on its other side.
 
 const (
-	// instant is the time within which two events happen at once. It covers the time between two looks.
-	instant = 150 * time.Millisecond
-	// nearer is how many times as far from a save the other value must be.
-	nearer = 5
-	// sameTime is the difference up to which the times of two files do not tell their order.
-	sameTime = 20 * time.Millisecond
+	// simultaneousWithin is the time within which two events happen at once. It covers the time between two polls.
+	simultaneousWithin = 150 * time.Millisecond
+	// minDistanceRatio is how many times as far from a save the other value must be.
+	minDistanceRatio = 5
+	// orderResolution is the difference up to which the times of two files do not tell their order.
+	orderResolution = 20 * time.Millisecond
 	// clockTick is how much the times of files may lag.
 	clockTick = 10 * time.Millisecond
 	// A file is no part of the model if the largest file is more than this many times its size.
@@ -33,46 +33,46 @@ const (
 
 // saveTimes describes when a script wrote a model. It is zero if the attempt has written none.
 type saveTimes struct {
-	began, ended time.Time
-	first        time.Time // when the attempt first wrote a file of that name, whatever its number
+	start, end time.Time
+	firstWrite time.Time // when the attempt first wrote a file of that name, whatever its number
 }
 
-// saves follows the writes of an attempt's model.
-type saves struct {
-	scanned time.Time // the last write to the checkpoint directory that was seen
-	path    string
-	size    int64
-	latest  saveTimes
-	first   map[string]time.Time // by name without numbers
+// saveTracker follows the writes of an attempt's model.
+type saveTracker struct {
+	lastWrite   time.Time // the last write to the checkpoint directory that was seen
+	path        string
+	size        int64
+	lastSave    saveTimes
+	firstWrites map[string]time.Time // by name without numbers
 }
 
-// note records the newest file of the model. restored is the time of the newest file that the attempt began with.
-func (s *saves) note(path string, state fileState, restored time.Time) saveTimes {
-	modified := time.Unix(0, state.modified)
+// recordWrite records the newest file of the model. restored is the time of the newest file that the attempt began with.
+func (s *saveTracker) recordWrite(path string, state fileState, restored time.Time) saveTimes {
+	modified := time.Unix(0, state.modTime)
 	if !modified.After(restored) {
 		return saveTimes{}
 	}
-	if modified.Equal(s.latest.ended) {
-		return s.latest
+	if modified.Equal(s.lastSave.end) {
+		return s.lastSave
 	}
-	if path != s.path || state.size <= s.size || modified.Sub(s.latest.ended) > time.Second { // otherwise the file is still being written
-		s.latest.began = modified
+	if path != s.path || state.size <= s.size || modified.Sub(s.lastSave.end) > time.Second { // otherwise the file is still being written
+		s.lastSave.start = modified
 	}
-	name := unnumbered(path)
-	if s.first == nil || len(s.first) > maxSightings { // a script may invent a name for each save
-		s.first = map[string]time.Time{}
+	name := withoutDigits(path)
+	if s.firstWrites == nil || len(s.firstWrites) > maxTimedValues { // a script may invent a name for each save
+		s.firstWrites = map[string]time.Time{}
 	}
-	if s.first[name].IsZero() {
-		s.first[name] = modified
+	if s.firstWrites[name].IsZero() {
+		s.firstWrites[name] = modified
 	}
-	s.path, s.size, s.latest.ended, s.latest.first = path, state.size, modified, s.first[name]
-	return s.latest
+	s.path, s.size, s.lastSave.end, s.lastSave.firstWrite = path, state.size, modified, s.firstWrites[name]
+	return s.lastSave
 }
 
 // lastSave returns when the model in a checkpoint was written. Logs and small files, such as results, may be written at any time.
 func (at *Attempt) lastSave(name string) saveTimes {
-	files := at.saving.scanner.sizes
-	if at.saving.reader.Named { // the scanner follows only scripts that name nothing
+	files := at.checkpoints.scanner.files
+	if at.checkpoints.reader.Named { // the scanner follows only scripts that name nothing
 		files = map[string]fileState{}
 		eachFile(filepath.Join(at.CheckpointDir, name), func(path string, info fs.FileInfo) {
 			files[path] = fileState{info.Size(), info.ModTime().UnixNano()}
@@ -85,8 +85,8 @@ func (at *Attempt) lastSave(name string) saveTimes {
 		}
 	}
 	for path, f := range files {
-		winsTie := f.modified == files[newest].modified && path > newest
-		isLater := newest == "" || f.modified > files[newest].modified || winsTie
+		winsTie := f.modTime == files[newest].modTime && path > newest
+		isLater := newest == "" || f.modTime > files[newest].modTime || winsTie
 		isModel := !at.isLog(path) && f.size*modelShare >= largest
 		if isLater && (largest == 0 || isModel) {
 			newest = path
@@ -95,7 +95,7 @@ func (at *Attempt) lastSave(name string) saveTimes {
 	if newest == "" {
 		return saveTimes{}
 	}
-	return at.saving.saves.note(newest, files[newest], at.restored().Written)
+	return at.checkpoints.saves.recordWrite(newest, files[newest], at.readRestoreRecord().Written)
 }
 
 // score is the value of the objective that a checkpoint has.
@@ -110,11 +110,11 @@ type score struct {
 func (s score) isKnown() bool { return !math.IsNaN(s.value) }
 
 // scoreOf returns the score of a checkpoint. stated is the objective's last value at its announcement; nil for none.
-func (at *Attempt) scoreOf(a *announced, stated *exec.Placed) score {
+func (at *Attempt) scoreOf(a *announcement, stated *exec.Placed) score {
 	if at.Task.Trainer != "" {
 		return at.builtinScore(a, stated)
 	}
-	named, seen := at.saving.reader.Named, at.sightings()
+	named, seen := at.checkpoints.reader.Named, at.objectiveTimeline()
 	if named && stated != nil && a.At.Step == stated.Step {
 		return score{value: stated.Value, step: stated.Step, pairing: sweeps.PairingReported, final: true}
 	}
@@ -122,20 +122,20 @@ func (at *Attempt) scoreOf(a *announced, stated *exec.Placed) score {
 	if known, is := at.handedOverScore(saved); is {
 		return known
 	}
-	own, final := seen.pair(saved, time.Now(), at.finished())
+	own, final := seen.valueForSave(saved, time.Now(), at.hasFinished())
 	// Times tell nothing about a fast script, but if it names its checkpoints, its report has the order.
-	isStated := func(v sighting) bool {
-		apart := v.latest.Sub(saved.ended).Abs()
-		isSimultaneous := v.Step == stated.Step && apart <= sameTime
-		isInSamePoll := v.Step >= stated.Step && v.count > 1 && apart <= instant
+	isStated := func(v timedValue) bool {
+		apart := v.maxTime.Sub(saved.end).Abs()
+		isSimultaneous := v.Step == stated.Step && apart <= orderResolution
+		isInSamePoll := v.Step >= stated.Step && v.count > 1 && apart <= simultaneousWithin
 		return isSimultaneous || isInSamePoll
 	}
 	switch {
 	case named && stated != nil && slices.ContainsFunc(seen.list, isStated):
 		return score{value: stated.Value, step: stated.Step, final: true}
 	case own != nil:
-		at.paired.Store(&pairedSave{saved.ended, own.Value, own.Step, own.pairing(saved)})
-		return score{value: own.Value, step: own.Step, pairing: own.pairing(saved), final: true}
+		at.pairedSave.Store(&pairedSave{saved.end, own.Value, own.Step, own.orderRelativeTo(saved)})
+		return score{value: own.Value, step: own.Step, pairing: own.orderRelativeTo(saved), final: true}
 	}
 	return score{value: math.NaN(), unclear: stated != nil || len(seen.list) > 0, final: final}
 }
@@ -152,19 +152,19 @@ const pairedFile = "paired.json"
 
 // SaveScore leaves the score of the latest save in the attempt's directory, for an agent that uploads it from elsewhere.
 func (at *Attempt) SaveScore() {
-	if p := at.paired.Load(); p != nil {
+	if p := at.pairedSave.Load(); p != nil {
 		_ = fileio.ReplaceJSON(filepath.Join(at.Dir, pairedFile), p) // without it, the score is unknown
 	}
 }
 
 func (at *Attempt) handedOverScore(saved saveTimes) (_ score, ok bool) {
 	var p pairedSave
-	ok = at.SavedIn != "" && fileio.ReadJSON(filepath.Join(at.Dir, pairedFile), &p) == nil && p.Saved.Equal(saved.ended)
+	ok = at.SavedIn != "" && fileio.ReadJSON(filepath.Join(at.Dir, pairedFile), &p) == nil && p.Saved.Equal(saved.end)
 	return score{value: p.Value, step: p.Step, pairing: p.Pairing, final: true}, ok
 }
 
 // builtinScore is scoreOf for a built-in trainer. It saves right after each evaluation, and may save again before the next one.
-func (at *Attempt) builtinScore(a *announced, stated *exec.Placed) score {
+func (at *Attempt) builtinScore(a *announcement, stated *exec.Placed) score {
 	lines, err := bundle.Lines(exec.ReportFile(at.Dir), a.At.Report)
 	if err != nil || stated == nil || protocol.CheckpointsAfter(lines, stated.Line()) > 1 {
 		return score{value: math.NaN(), final: true}
@@ -172,39 +172,39 @@ func (at *Attempt) builtinScore(a *announced, stated *exec.Placed) score {
 	return score{value: stated.Value, step: stated.Step, final: true}
 }
 
-// pair returns the value that belongs to a save; nil for none. final says that later values cannot change the answer.
-func (s sightings) pair(saved saveTimes, now time.Time, finished bool) (own *sighting, final bool) {
+// valueForSave returns the value that belongs to a save; nil for none. final says that later values cannot change the answer.
+func (s valueTimeline) valueForSave(saved saveTimes, now time.Time, finished bool) (own *timedValue, final bool) {
 	n := len(s.list)
-	next, _ := slices.BinarySearchFunc(s.list, saved.ended, func(v sighting, t time.Time) int {
-		if v.latest.After(t) {
+	next, _ := slices.BinarySearchFunc(s.list, saved.end, func(v timedValue, t time.Time) int {
+		if v.maxTime.After(t) {
 			return 1
 		}
 		return -1
 	})
 	final = next < n || finished
-	if n == 0 || saved.ended.IsZero() || (next == 0 && s.dropped) {
+	if n == 0 || saved.end.IsZero() || (next == 0 && s.dropped) {
 		return nil, final
 	}
-	if last := &s.list[n-1]; finished && s.endsWith(saved) {
+	if last := &s.list[n-1]; finished && s.lastValueMatches(saved) {
 		return last, true
 	}
 	// A script that evaluates for much longer than it trains also has the wrong value nearer. Its first epoch shows its order.
-	savesFirst := saved.first.Add(instant).Before(s.first)
-	isOwn := func(v *sighting, toOther time.Duration, fitsOrder bool) bool {
-		near := v.farthest(saved)
-		return (near <= instant || fitsOrder) && toOther > instant && toOther >= nearer*near && (v.count == 1 || !v.latest.After(saved.ended.Add(sameTime)))
+	savesFirst := saved.firstWrite.Add(simultaneousWithin).Before(s.firstValueTime)
+	isOwn := func(v *timedValue, toOther time.Duration, fitsOrder bool) bool {
+		near := v.maxDistanceTo(saved)
+		return (near <= simultaneousWithin || fitsOrder) && toOther > simultaneousWithin && toOther >= minDistanceRatio*near && (v.count == 1 || !v.maxTime.After(saved.end.Add(orderResolution)))
 	}
 	if next > 0 {
 		before := &s.list[next-1]
-		toNext := s.interval(next-1) - before.farthest(saved)
+		toNext := s.intervalBefore(next-1) - before.maxDistanceTo(saved)
 		switch {
 		case next < n:
-			toNext = s.list[next].earliest.Sub(saved.ended)
+			toNext = s.list[next].minTime.Sub(saved.end)
 		case n == 1 && !before.logged: // a logger's next value may be on its way
-			toNext = max(toNext, now.Sub(saved.ended))
+			toNext = max(toNext, now.Sub(saved.end))
 		}
-		if before.farthest(saved) <= instant && next == n { // the time since the start is no epoch, but it shows that they are not short
-			toNext = max(toNext, before.earliest.Sub(s.began))
+		if before.maxDistanceTo(saved) <= simultaneousWithin && next == n { // the time since the start is no epoch, but it shows that they are not short
+			toNext = max(toNext, before.minTime.Sub(s.attemptStart))
 		}
 		nextIsEqual := next < n && s.list[next].Value == before.Value && s.list[next].count == 1
 		if isOwn(before, toNext, !savesFirst) || nextIsEqual {
@@ -216,11 +216,11 @@ func (s sightings) pair(saved saveTimes, now time.Time, finished bool) (own *sig
 	}
 	// A model that was saved before the first value may be the untrained one.
 	after := &s.list[next]
-	toPrevious := saved.began.Sub(s.began)
+	toPrevious := saved.start.Sub(s.attemptStart)
 	if next > 0 {
-		toPrevious = saved.began.Sub(s.list[next-1].latest)
-	} else if after.farthest(saved) <= instant && n > 1 {
-		toPrevious = max(toPrevious, s.list[1].earliest.Sub(saved.ended))
+		toPrevious = saved.start.Sub(s.list[next-1].maxTime)
+	} else if after.maxDistanceTo(saved) <= simultaneousWithin && n > 1 {
+		toPrevious = max(toPrevious, s.list[1].minTime.Sub(saved.end))
 	}
 	if isOwn(after, toPrevious, savesFirst) {
 		return after, true
@@ -228,53 +228,53 @@ func (s sightings) pair(saved saveTimes, now time.Time, finished bool) (own *sig
 	return nil, true
 }
 
-// endsWith reports whether the last value of a finished script belongs to a save, even if its epochs are too short to be told apart.
-func (s sightings) endsWith(saved saveTimes) bool {
+// lastValueMatches reports whether the last value of a finished script belongs to a save, even if its epochs are too short to be told apart.
+func (s valueTimeline) lastValueMatches(saved saveTimes) bool {
 	last := s.list[len(s.list)-1]
 	if len(s.list) == 1 && last.count == 1 && !s.dropped {
 		return true // the script evaluates once
 	}
-	allowed := sameTime
+	allowed := orderResolution
 	// Most scripts save an epoch that improves. But one that watches another metric may have saved with an earlier value.
-	savedEarlier := len(s.list) > 1 && !saved.ended.After(s.list[len(s.list)-2].latest.Add(sameTime))
+	savedEarlier := len(s.list) > 1 && !saved.end.After(s.list[len(s.list)-2].maxTime.Add(orderResolution))
 	if last.improves && !savedEarlier {
-		allowed = instant
+		allowed = simultaneousWithin
 	}
-	// A look that finds several values does not tell when the last but one came, but their rate does.
+	// A poll that finds several values does not tell when the last but one came, but their rate does.
 	if last.count > 1 || savedEarlier {
-		allowed = min(allowed, max(s.epoch()/2, clockTick))
+		allowed = min(allowed, max(s.recentEpochDuration()/2, clockTick))
 	}
-	return !saved.ended.Add(allowed).Before(last.latest) && saved.began.Sub(last.latest) <= 2*instant
+	return !saved.end.Add(allowed).Before(last.maxTime) && saved.start.Sub(last.maxTime) <= 2*simultaneousWithin
 }
 
-// epoch returns the mean time between the values that the last look found; 0 if there was no value before them.
-func (s sightings) epoch() time.Duration {
+// recentEpochDuration returns the mean time between the values that the last poll found; 0 if there was no value before them.
+func (s valueTimeline) recentEpochDuration() time.Duration {
 	n := len(s.list)
 	if n < 2 {
 		return 0
 	}
-	return s.list[n-1].latest.Sub(s.list[n-2].latest) / time.Duration(s.list[n-1].count)
+	return s.list[n-1].maxTime.Sub(s.list[n-2].maxTime) / time.Duration(s.list[n-1].count)
 }
 
-// interval returns the time between a value and the one before; 0 for the first.
-func (s sightings) interval(i int) time.Duration {
+// intervalBefore returns the time between a value and the one before; 0 for the first.
+func (s valueTimeline) intervalBefore(i int) time.Duration {
 	if i == 0 {
 		return 0
 	}
-	return s.list[i].earliest.Sub(s.list[i-1].latest)
+	return s.list[i].minTime.Sub(s.list[i-1].maxTime)
 }
 
-// farthest returns the longest time that may lie between a value and a save.
-func (v sighting) farthest(saved saveTimes) time.Duration {
-	return max(0, saved.began.Sub(v.earliest), v.latest.Sub(saved.ended))
+// maxDistanceTo returns the longest time that may lie between a value and a save.
+func (v timedValue) maxDistanceTo(saved saveTimes) time.Duration {
+	return max(0, saved.start.Sub(v.minTime), v.maxTime.Sub(saved.end))
 }
 
-// pairing returns the order of a value and a save. Files have coarse times, so a save at the same time counts as the later one.
-func (v sighting) pairing(saved saveTimes) sweeps.Pairing {
+// orderRelativeTo returns the order of a value and a save. Files have coarse times, so a save at the same time counts as the later one.
+func (v timedValue) orderRelativeTo(saved saveTimes) sweeps.Pairing {
 	switch {
-	case !saved.ended.Before(v.latest):
+	case !saved.end.Before(v.maxTime):
 		return sweeps.PairingAfter
-	case v.earliest.Sub(saved.ended) > instant: // a line about the save itself would not be so much later
+	case v.minTime.Sub(saved.end) > simultaneousWithin: // a line about the save itself would not be so much later
 		return sweeps.PairingBefore
 	}
 	return sweeps.PairingUnknown

@@ -23,7 +23,7 @@ func (f *fixture) timeline(script string) *Attempt {
 	f.task.Metrics = []sweeps.MetricRule{{Name: "loss"}}
 	at := f.attempt(0, 1)
 	at.Begin()
-	at.checkAnnounced()
+	at.readAnnouncement()
 	now, epoch, unseen := time.Now().Add(-24*time.Hour), 0, false
 	stamp := func(path string) { f.must(os.Chtimes(path, now, now)) }
 	stamp(f.write(at.Dir, filepath.Base(exec.ParamsFile("")), "{}"))
@@ -47,8 +47,8 @@ func (f *fixture) timeline(script string) *Attempt {
 		if unseen {
 			continue
 		}
-		at.lookForValues(false)
-		at.scan(true)
+		at.pollObjective(false)
+		at.scanCheckpointDir(true)
 		at.lastSave(".")
 	}
 	return at
@@ -104,7 +104,7 @@ func TestARunningScriptsSaveWaitsForItsScore(t *testing.T) {
 		"9 =5 save 3 save 3 save 3 =1": math.NaN(),
 	} {
 		at := newFixture(t).timeline(script)
-		if got := at.scoreOf(&announced{Name: "."}, nil).value; fmt.Sprint(got) != fmt.Sprint(want) {
+		if got := at.scoreOf(&announcement{Name: "."}, nil).value; fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Errorf("%s: the score is %g, want %g", script, got, want)
 		}
 	}
@@ -115,16 +115,16 @@ func TestAScoreThatFollowsTheUploadIsSent(t *testing.T) {
 		f := newFixture(t)
 		f.task.Retention.Best = 1
 		at := f.timeline("60 save 3 =5 60 save")
-		at.saving.best = math.NaN() // as after the first look
+		at.checkpoints.bestScore = math.NaN() // as after the first poll
 		f.uploadDue(at)
 		if k := f.lastCheckpoint(); !k.Unclear {
 			t.Fatalf("during the evaluation: %+v", k)
 		}
 		stdout := filepath.Join(at.Dir, wire.Stdout)
 		writeTo(t, stdout, "epoch=2 loss=1\n", os.O_APPEND)
-		then := at.saving.last.written.Add(3 * time.Second)
+		then := at.checkpoints.snapshot.lastWrite.Add(3 * time.Second)
 		f.must(errors.Join(os.Chtimes(stdout, then, then), os.Chtimes(exec.ReportFile(at.Dir), then, then)))
-		if at.lookForValues(false); ends {
+		if at.pollObjective(false); ends {
 			f.end(at, sweeps.ClassOK)
 		} else {
 			f.uploadDue(at)

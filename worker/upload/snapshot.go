@@ -23,16 +23,16 @@ import (
 // a packed copy, which waits on disk until it is uploaded or a newer one replaces it. After the script has exited, and if the disk has
 // no room for a copy, the bundle is streamed from the script's own files.
 type snapshot struct {
-	*announced
-	lines                     []byte
+	*announcement
+	report                    []byte
 	ckpt                      sweeps.Checkpoint // without a digest until the bundle has been read once
 	bundle                    *bundle.Bundle
 	file                      string            // the packed copy; empty for none
-	staged                    *sharedstore.Part // the packed copy on shared storage; nil for none
-	written                   time.Time         // see listing
+	sharedCopy                *sharedstore.Part // the packed copy on shared storage; nil for none
+	lastWrite                 time.Time         // see listing
 	signature, savedSignature uint64            // likewise
-	taken                     time.Time
-	overwritten               bool // see overwritten.go
+	takenAt                   time.Time
+	overwritten               bool // see overwrites.go
 	sent                      bool // the coordinator has acknowledged it
 }
 
@@ -50,8 +50,8 @@ func (s *snapshot) open() (r io.ReaderAt, done func(), err error) {
 	return f, func() { _ = f.Close() }, err // opened for reading
 }
 
-// identify sets the digest and the size of the snapshot, unless there is an error.
-func (s *snapshot) identify(info bundle.Info, err error) error {
+// setDigest sets the digest and the size of the snapshot, unless there is an error.
+func (s *snapshot) setDigest(info bundle.Info, err error) error {
 	if err == nil {
 		s.ckpt.Digest, s.ckpt.Size = info.Digest, info.Size
 	}
@@ -59,7 +59,7 @@ func (s *snapshot) identify(info bundle.Info, err error) error {
 }
 
 func (s *snapshot) removeCopy() {
-	if s.unstage(); s != nil && s.file != "" {
+	if s.discardSharedCopy(); s != nil && s.file != "" {
 		_ = os.Remove(s.file) // the next agent removes what is left
 		s.file = ""
 	}
@@ -73,45 +73,45 @@ func isOutdated(err error) bool {
 // takeSnapshot makes the checkpoint that was announced last the attempt's snapshot. written is the time of the last write to the
 // checkpoint directory when it was found complete.
 func (at *Attempt) takeSnapshot(ctx context.Context, written time.Time, running bool) {
-	s := &at.saving
-	next, err := at.describe(s.announced, written)
+	s := &at.checkpoints
+	next, err := at.newSnapshot(s.announcement, written)
 	if err == nil && running {
-		err = at.up.whilePacking(func() error { return at.freeze(ctx, next) })
+		err = at.uploader.whilePacking(func() error { return at.packSnapshot(ctx, next) })
 	}
 	if err == nil {
-		if s.last.unstage(); s.last != nil && s.last.file != next.file {
-			s.last.removeCopy()
+		if s.snapshot.discardSharedCopy(); s.snapshot != nil && s.snapshot.file != next.file {
+			s.snapshot.removeCopy()
 		}
-		s.announced = nil
-		s.last = next
-		s.failed = 0
+		s.announcement = nil
+		s.snapshot = next
+		s.failures = 0
 		return
 	}
 	level := at.Log.Warn
 	if isOutdated(err) || ctx.Err() != nil {
 		level = at.Log.Info
 	}
-	level("cannot pack a checkpoint, so it is not uploaded", "checkpoint", s.announced.Name, "step", s.announced.Step, "err", err)
-	at.noteFailure(err.Error())
+	level("cannot pack a checkpoint, so it is not uploaded", "checkpoint", s.announcement.Name, "step", s.announcement.Step, "err", err)
+	at.recordFailure(err.Error())
 	if running && errors.Is(err, fs.ErrNotExist) && s.reader.Named {
-		s.announced = nil // the script has removed it, and announces another one
+		s.announcement = nil // the script has removed it, and announces another one
 	}
 }
 
-// describe lists a checkpoint, and builds its report.
-func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, error) {
-	named := at.saving.reader.Named
+// newSnapshot lists a checkpoint, and builds its report.
+func (at *Attempt) newSnapshot(last *announcement, written time.Time) (*snapshot, error) {
+	named := at.checkpoints.reader.Named
 	l := at.list(filepath.Join(at.CheckpointDir, last.Name), nil)
-	if !named && (!l.written.Equal(written) || l.savedSignature != at.saving.scanner.last.savedSignature) {
+	if !named && (!l.lastWrite.Equal(written) || l.savedSignature != at.checkpoints.scanner.listing.savedSignature) {
 		return nil, bundle.ErrChanged
 	}
-	s := &snapshot{announced: last, written: l.written, signature: l.signature, savedSignature: l.savedSignature, taken: time.Now()}
-	s.overwritten = named && !at.finished() && at.overwritten(l.written)
+	s := &snapshot{announcement: last, lastWrite: l.lastWrite, signature: l.signature, savedSignature: l.savedSignature, takenAt: time.Now()}
+	s.overwritten = named && !at.hasFinished() && at.wasOverwritten(l.lastWrite)
 	var err error
-	if s.lines, err = at.linesUpTo(last.At); err != nil {
+	if s.report, err = at.reportUpTo(last.At); err != nil {
 		return nil, err
 	}
-	stated, err := at.objectiveAt(last.At, l.written)
+	stated, err := at.objectiveAt(last.At, l.lastWrite)
 	if err != nil {
 		return nil, err
 	}
@@ -119,31 +119,31 @@ func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, erro
 	if !s.overwritten { // otherwise its value belongs to weights that are gone
 		own = at.scoreOf(last, stated)
 	}
-	if last.At.Step == unstepped {
+	if last.At.Step == noStep {
 		if own.isKnown() {
 			last.Step = own.step
 		} else if stated != nil {
 			last.Step = stated.Step
 		}
-		last.Step = at.monotonic(last.Step)
+		last.Step = at.monotonicStep(last.Step)
 	}
 	s.ckpt = sweeps.Checkpoint{Step: last.Step, Value: own.value, Pairing: own.pairing, Unclear: own.unclear}
 	if s.overwritten {
-		if s.lines, err = at.linesUntilNow(last); err != nil {
+		if s.report, err = at.reportUntilNow(last); err != nil {
 			return nil, err
 		}
 	} else {
-		s.lines = at.withLateLogs(s.lines, last.At)
+		s.report = at.withLateLogs(s.report, last.At)
 	}
-	if s.lines, err = at.withCounters(protocol.WithDirectory(s.lines, cmp.Or(at.SavedIn, at.CheckpointDir)), last.At); err != nil {
+	if s.report, err = at.withCounters(protocol.WithDirectory(s.report, cmp.Or(at.SavedIn, at.CheckpointDir)), last.At); err != nil {
 		return nil, err
 	}
-	s.lines = at.withLengths(s.lines)
-	if s.bundle, err = bundle.Open(at.CheckpointDir, last.Name, s.lines, at.isLog); err != nil {
+	s.report = at.withLengths(s.report)
+	if s.bundle, err = bundle.Open(at.CheckpointDir, last.Name, s.report, at.isLog); err != nil {
 		return nil, err
 	}
 	s.ckpt.Size, s.ckpt.Links = s.bundle.Size(), s.bundle.HasLinks()
-	isUnconfirmed := !named && !at.finished() && !at.pointsAfter(last.At, announcedFile)
+	isUnconfirmed := !named && !at.hasFinished() && !at.hasPointsAfter(last.At, announcementFile)
 	s.ckpt.Tentative = s.overwritten || isUnconfirmed
 	return s, nil
 }
@@ -160,10 +160,10 @@ func (at *Attempt) objectiveAt(then exec.Moment, written time.Time) (*exec.Place
 	return &curve[len(curve)-1], err
 }
 
-// monotonic returns the step for a checkpoint that was announced without one. Coordinators ignore a checkpoint with a lower step than
+// monotonicStep returns the step for a checkpoint that was announced without one. Coordinators ignore a checkpoint with a lower step than
 // the attempt's previous one, so the result never goes back, even if the script's steps do.
-func (at *Attempt) monotonic(step int64) int64 {
-	s := &at.saving
+func (at *Attempt) monotonicStep(step int64) int64 {
+	s := &at.checkpoints
 	if step > s.step {
 		s.step = step
 		if err := fileio.ReplaceJSON(filepath.Join(at.Dir, stepFile), s.step); err != nil {
@@ -173,32 +173,32 @@ func (at *Attempt) monotonic(step int64) int64 {
 	return s.step
 }
 
-// freeze fixes the content of a running script's snapshot: it packs a copy, on shared storage or else here if there is room, and
+// packSnapshot fixes the content of a running script's snapshot: it packs a copy, on shared storage or else here if there is room, and
 // computes the digest.
-func (at *Attempt) freeze(ctx context.Context, s *snapshot) error {
-	if err := at.up.stage(ctx, s); isOutdated(err) || ctx.Err() != nil {
-		s.unstage()
+func (at *Attempt) packSnapshot(ctx context.Context, s *snapshot) error {
+	if err := at.uploader.copyToShared(ctx, s); isOutdated(err) || ctx.Err() != nil {
+		s.discardSharedCopy()
 		return errors.Join(err, ctx.Err())
 	}
-	part := filepath.Join(at.up.packedDir(), filepath.Base(at.Dir)+partSuffix)
+	part := filepath.Join(at.uploader.packedDir(), filepath.Base(at.Dir)+partSuffix)
 	packed := false
-	if s.staged == nil && at.up.tryMakeRoom(2*s.bundle.Size()) { // the script needs room for its next checkpoint, too
-		err := s.identify(s.bundle.Pack(ctx, part))
+	if s.sharedCopy == nil && at.uploader.tryMakeRoom(2*s.bundle.Size()) { // the script needs room for its next checkpoint, too
+		err := s.setDigest(s.bundle.Pack(ctx, part))
 		if isOutdated(err) || ctx.Err() != nil {
 			return errors.Join(err, removeFile(part), ctx.Err())
 		}
 		packed = err == nil
 	}
-	if !packed && s.staged == nil {
-		if err := s.identify(s.bundle.Sum(ctx)); err != nil {
+	if !packed && s.sharedCopy == nil {
+		if err := s.setDigest(s.bundle.Sum(ctx)); err != nil {
 			return err
 		}
 	}
 	// The bundle may have the next save, or a part of it. A named checkpoint may be removed once it is packed.
 	now := at.list(filepath.Join(at.CheckpointDir, s.Name), nil)
-	directoryChanged := !at.saving.reader.Named && now.savedSignature != s.savedSignature
-	if now.written.After(s.written) || directoryChanged {
-		s.unstage()
+	directoryChanged := !at.checkpoints.reader.Named && now.savedSignature != s.savedSignature
+	if now.lastWrite.After(s.lastWrite) || directoryChanged {
+		s.discardSharedCopy()
 		return errors.Join(bundle.ErrChanged, removeFile(part))
 	}
 	if !packed {
@@ -209,7 +209,7 @@ func (at *Attempt) freeze(ctx context.Context, s *snapshot) error {
 }
 
 func (at *Attempt) packedFile() string {
-	return filepath.Join(at.up.packedDir(), filepath.Base(at.Dir)+packedSuffix)
+	return filepath.Join(at.uploader.packedDir(), filepath.Base(at.Dir)+packedSuffix)
 }
 
 // isUnchanged reports whether the script's files are still those of a snapshot.
@@ -231,18 +231,18 @@ func removeFile(path string) error {
 	return nil
 }
 
-// linesUpTo returns the report that the next attempt begins with, if it resumes from the
+// reportUpTo returns the report that the next attempt begins with, if it resumes from the
 // checkpoint that was announced then.
-func (at *Attempt) linesUpTo(then exec.Moment) ([]byte, error) {
+func (at *Attempt) reportUpTo(then exec.Moment) ([]byte, error) {
 	lines, err := bundle.Lines(exec.ReportFile(at.Dir), then.Report)
 	if err != nil {
 		return nil, err
 	}
-	return at.withPrinted(lines, then)
+	return at.withPrintedMetrics(lines, then)
 }
 
-// withPrinted adds the metrics that were printed before a moment to a report whose last line announces a checkpoint.
-func (at *Attempt) withPrinted(report []byte, then exec.Moment) ([]byte, error) {
+// withPrintedMetrics adds the metrics that were printed before a moment to a report whose last line announces a checkpoint.
+func (at *Attempt) withPrintedMetrics(report []byte, then exec.Moment) ([]byte, error) {
 	printed, err := at.Output.Printed(then)
 	if err != nil {
 		return nil, err

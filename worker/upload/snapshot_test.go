@@ -46,8 +46,8 @@ func TestOnlyABetterCheckpointIsUploadedBeforeItIsDue(t *testing.T) {
 		at.Begin()
 		for step, loss := range []float64{0.5, 0.75, 0.25} {
 			f.save(at, step+1, loss)
-			at.saving.rest = time.Time{}
-			at.saveCheckpoint(t.Context())
+			at.checkpoints.earliestUpload = time.Time{}
+			at.uploadCheckpointIfDue(t.Context())
 		}
 		if len(f.checkpoints) != want || want > 0 && f.lastCheckpoint().Value != 0.25 {
 			t.Errorf("keep_best %d: uploaded %+v", best, f.checkpoints)
@@ -159,7 +159,7 @@ func TestSaveAfterSIGTERMCountsUnlessItWasCutShort(t *testing.T) {
 		at.Signal(signaled)
 		at.Signal(signaled.Add(24 * time.Hour))
 		at.End(sweeps.Outcome{Class: sweeps.ClassPreempted, ExitCode: c.exitCode}, true, false)
-		at.ended = signaled.Add(c.ended)
+		at.endTime = signaled.Add(c.ended)
 		if got := at.savedBeforeExit(signaled.Add(c.written)); got != c.want {
 			t.Errorf("%s: complete is %v", c.name, got)
 		}

@@ -4,11 +4,11 @@
 // # Vocabulary
 //
 //   - The uploader belongs to the worker. It has one goroutine each for checkpoints (checkpoint.go), artifacts (artifacts.go),
-//     unsent directories (report.go) and shared storage (shared.go).
+//     unsent directories (report.go) and shared storage (sharedstorage.go).
 //   - An [Attempt] is what the uploader knows of one attempt. The worker says when the attempt begins, ends and is forgotten, and
 //     asks whether the end may be reported.
 //   - A snapshot is a complete checkpoint with its report, in the form of a bundle; see snapshot.go and package bundle.
-//   - An unsent directory is the checkpoint directory of an ended attempt whose content the coordinator does not have; see local.go.
+//   - An unsent directory is the checkpoint directory of an ended attempt whose content the coordinator does not have; see localdirs.go.
 //
 // # Rules
 //
@@ -54,37 +54,37 @@ type Config struct {
 	// RemoveArtifacts deletes the artifacts that the home has kept of sweeps before a time. It may be nil.
 	RemoveArtifacts func(before map[sweeps.SweepID]time.Time) error
 	Log             *slog.Logger
-	// Look and Gather are the times between two looks for checkpoints and for artifacts.
+	// CheckpointPoll and ArtifactPoll are the times between two scans for checkpoints and for artifacts.
 	Look, Gather time.Duration
 }
 
 // Uploader sends what a worker's attempts save to the coordinator.
 type Uploader struct {
 	Config
-	saving    chan struct{} // nudged when the end of an attempt waits for its last checkpoint
-	gathering chan struct{} // nudged when the end of an attempt waits for its artifacts
-	reporting chan struct{} // nudged when a report is due
-	moved     atomic.Int64  // when an upload last made progress, in nanoseconds since 1970
-	packing   atomic.Int32  // how many checkpoints are being packed or hashed, which may take minutes
-	sending   sync.Mutex    // held during a report
-	sharing   sharing       // see shared.go
+	checkpointDue chan struct{} // signaled when the end of an attempt waits for its last checkpoint
+	artifactsDue  chan struct{} // signaled when the end of an attempt waits for its artifacts
+	reportDue     chan struct{} // signaled when a report is due
+	lastProgress  atomic.Int64  // when an upload last made progress, in nanoseconds since 1970
+	packCount     atomic.Int32  // how many checkpoints are being packed or hashed, which may take minutes
+	reportMu      sync.Mutex    // held during a report
+	sharedState   sharedState   // see sharedstorage.go
 
-	mu             sync.Mutex
-	attempts       map[*Attempt]bool      // those that need something uploaded
-	ending         map[*Attempt]*localDir // the directories that become unsent when their attempts are released
-	unsent, cached []*localDir
-	reported       int       // how many directories the coordinator may have on record
-	ordersSince    time.Time // see [sweeps.FileReport.Since]
+	mu                     sync.Mutex
+	attempts               map[*Attempt]bool      // those that need something uploaded
+	soonUnsent             map[*Attempt]*localDir // the directories that become unsent when their attempts are released
+	unsentDirs, cachedDirs []*localDir
+	reportedCount          int       // how many directories the coordinator may have on record
+	ordersSince            time.Time // see [sweeps.FileReport.Since]
 }
 
 // New returns the uploader of a worker. An error comes from its directories.
 func New(cfg Config) (*Uploader, error) {
 	u := &Uploader{
-		Config: cfg,
-		saving: make(chan struct{}, 1), gathering: make(chan struct{}, 1), reporting: make(chan struct{}, 1),
-		attempts: map[*Attempt]bool{}, ending: map[*Attempt]*localDir{},
+		Config:        cfg,
+		checkpointDue: make(chan struct{}, 1), artifactsDue: make(chan struct{}, 1), reportDue: make(chan struct{}, 1),
+		attempts: map[*Attempt]bool{}, soonUnsent: map[*Attempt]*localDir{},
 	}
-	u.sharing.due = make(chan struct{}, 1)
+	u.sharedState.reportDue = make(chan struct{}, 1)
 	return u, u.load()
 }
 
@@ -92,7 +92,7 @@ func New(cfg Config) (*Uploader, error) {
 func (u *Uploader) Run(ctx context.Context) {
 	var all sync.WaitGroup
 	all.Go(func() { u.uploadCheckpoints(ctx) })
-	all.Go(func() { u.gatherArtifacts(ctx) })
+	all.Go(func() { u.uploadArtifacts(ctx) })
 	all.Go(func() { u.manageFiles(ctx) })
 	all.Go(func() { u.manageShared(ctx) })
 	all.Wait()
@@ -100,22 +100,22 @@ func (u *Uploader) Run(ctx context.Context) {
 
 // whilePacking runs a function that reads a whole checkpoint, and counts that as progress.
 func (u *Uploader) whilePacking(pack func() error) error {
-	u.packing.Add(1)
-	defer u.packing.Add(-1)
-	defer u.progressed()
+	u.packCount.Add(1)
+	defer u.packCount.Add(-1)
+	defer u.recordProgress()
 	return pack()
 }
 
 // Since is how long ago an upload last made progress.
 func (u *Uploader) Since() time.Duration {
-	if u.packing.Load() > 0 {
+	if u.packCount.Load() > 0 {
 		return 0
 	}
-	return time.Since(time.Unix(0, u.moved.Load()))
+	return time.Since(time.Unix(0, u.lastProgress.Load()))
 }
 
-// progressed stores that an upload makes progress.
-func (u *Uploader) progressed() { u.moved.Store(time.Now().UnixNano()) }
+// recordProgress stores that an upload makes progress.
+func (u *Uploader) recordProgress() { u.lastProgress.Store(time.Now().UnixNano()) }
 
 // Info is what the uploader has to know of an attempt.
 type Info struct {
@@ -135,99 +135,99 @@ type Info struct {
 	Grace   time.Duration // between SIGTERM and SIGKILL
 	Task    *sweeps.Task
 	Log     *slog.Logger
-	Changed chan struct{} // nudged when the end may have become reportable
+	Changed chan struct{} // signaled when the end may have become reportable
 	Stays   bool          // nothing of it is uploaded
 }
 
 // Attempt is what the uploader knows of an attempt.
 type Attempt struct {
 	Info
-	up *Uploader
+	uploader *Uploader
 
 	// The uploader's mu guards these fields.
 
-	checkpoint, artifacts need
-	forgotten             bool            // nobody needs anything of it
-	outcome               *sweeps.Outcome // nil until it has ended
-	lost                  string          // why the latest checkpoint did not reach the coordinator; empty if it did
-	signaled, ended       time.Time       // when SIGTERM was sent, if that is known, and when the last process had ended
-	warnings              []sweeps.Warning
-	outputHint            sweeps.Hint
-	exposure              exposure
-	ran                   bool               // the script may have run
-	neededLast            bool               // its end has waited for a checkpoint
-	resend                bool               // see Resend
-	unrestored            bool               // see [sweeps.Resumption]
-	unusable              string             // likewise
-	cancel                context.CancelFunc // ends the upload that is under way; may be nil
+	checkpointNeed, artifactNeed uploadNeed
+	forgotten                    bool            // nobody needs anything of it
+	outcome                      *sweeps.Outcome // nil until it has ended
+	failure                      string          // why the latest checkpoint did not reach the coordinator; empty if it did
+	signalTime, endTime          time.Time       // when SIGTERM was sent, if that is known, and when the last process had ended
+	warnings                     []sweeps.Warning
+	outputHint                   sweeps.Hint
+	unsentWork                   unsentWork
+	ran                          bool               // the script may have run
+	neededLast                   bool               // its end has waited for a checkpoint
+	resend                       bool               // see Resend
+	unrestored                   bool               // see [sweeps.Resumption]
+	unusableDigest               string             // likewise
+	cancel                       context.CancelFunc // ends the upload that is under way; may be nil
 
-	paired    atomic.Pointer[pairedSave]
-	saving    saving    // see checkpoint.go
-	gathering gathering // see artifacts.go
+	pairedSave  atomic.Pointer[pairedSave]
+	checkpoints checkpointState // see checkpoint.go
+	artifacts   artifactState   // see artifacts.go
 }
 
-// need says what is to be uploaded of an attempt's checkpoints, or of its artifacts.
-type need int
+// uploadNeed says what is to be uploaded of an attempt's checkpoints, or of its artifacts.
+type uploadNeed int
 
 const (
-	nothing need = iota
-	latest       // it runs: new files are uploaded as they come
-	last         // it has ended, and its end waits for the last files
+	needNothing uploadNeed = iota
+	needLatest             // it runs: new files are uploaded as they come
+	needFinal              // it has ended, and its end waits for the last files
 )
 
 // Attempt returns what the uploader knows of an attempt that has not begun.
-func (u *Uploader) Attempt(info Info) *Attempt { return &Attempt{Info: info, up: u} }
+func (u *Uploader) Attempt(info Info) *Attempt { return &Attempt{Info: info, uploader: u} }
 
 // Begin says that the attempt's process runs.
 func (at *Attempt) Begin() {
 	if !at.Stays {
-		at.set(func() { at.checkpoint, at.artifacts = latest, latest })
+		at.updateState(func() { at.checkpointNeed, at.artifactNeed = needLatest, needLatest })
 	}
 }
 
 // Signal says that the attempt's processes were sent SIGTERM at a time. Only the first signal counts.
 func (at *Attempt) Signal(sent time.Time) {
-	at.up.mu.Lock()
-	defer at.up.mu.Unlock()
-	if at.signaled.IsZero() && at.outcome == nil {
-		at.signaled = sent
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
+	if at.signalTime.IsZero() && at.outcome == nil {
+		at.signalTime = sent
 	}
 }
 
 // End says how the attempt ended. It must be called before anybody asks whether the end may be
 // reported. ran says that the script may have run, and untouched that it left no files.
 func (at *Attempt) End(out sweeps.Outcome, ran, untouched bool) {
-	checkpoint, artifacts := nothing, nothing
+	checkpoint, artifacts := needNothing, needNothing
 	untouched = untouched || at.Stays
 	if ran && !untouched && at.mayNeedCheckpoint(out) {
-		checkpoint = last
+		checkpoint = needFinal
 	}
-	if !untouched && at.leftArtifacts() {
-		artifacts = last
+	if !untouched && at.hasArtifacts() {
+		artifacts = needFinal
 	}
-	at.set(func() {
+	at.updateState(func() {
 		at.outcome = &out
-		at.ended = time.Now()
+		at.endTime = time.Now()
 		at.ran = ran
-		at.checkpoint, at.artifacts, at.neededLast = checkpoint, artifacts, checkpoint == last
+		at.checkpointNeed, at.artifactNeed, at.neededLast = checkpoint, artifacts, checkpoint == needFinal
 	})
-	if checkpoint == last {
-		nudge(at.up.saving)
+	if checkpoint == needFinal {
+		wake(at.uploader.checkpointDue)
 	}
-	if artifacts == last {
-		nudge(at.up.gathering)
+	if artifacts == needFinal {
+		wake(at.uploader.artifactsDue)
 	}
 }
 
 // Done reports whether the end of the attempt may be reported: it waits for no upload.
 func (at *Attempt) Done() bool {
 	checkpoint, artifacts := at.needs()
-	return checkpoint != last && artifacts != last
+	return checkpoint != needFinal && artifacts != needFinal
 }
 
 // Forget says that nobody needs anything more of the attempt.
 func (at *Attempt) Forget() {
-	at.set(func() {
+	at.updateState(func() {
 		at.forgotten = true
 		if at.cancel != nil {
 			at.cancel()
@@ -237,76 +237,76 @@ func (at *Attempt) Forget() {
 
 // Resend says that the coordinator was restored from a backup, and may lack the checkpoint that it has acknowledged.
 func (at *Attempt) Resend() {
-	at.set(func() {
+	at.updateState(func() {
 		at.resend = true
 		if at.neededLast {
-			at.checkpoint = last
+			at.checkpointNeed = needFinal
 		}
 	})
 }
 
-// applyResend withdraws the acknowledgement of the last snapshot after Resend. The caller holds saving.mu.
+// applyResend withdraws the acknowledgement of the last snapshot after Resend. The caller holds checkpoints.mu.
 func (at *Attempt) applyResend() {
-	at.up.mu.Lock()
-	defer at.up.mu.Unlock()
-	if at.resend && at.saving.last != nil {
-		at.saving.last.sent = false
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
+	if at.resend && at.checkpoints.snapshot != nil {
+		at.checkpoints.snapshot.sent = false
 	}
 	at.resend = false
 }
 
 // beginSaving returns what is needed of the attempt's checkpoints, and makes Forget call cancel.
-func (at *Attempt) beginSaving(cancel context.CancelFunc) need {
-	at.up.mu.Lock()
-	defer at.up.mu.Unlock()
+func (at *Attempt) beginSaving(cancel context.CancelFunc) uploadNeed {
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
 	at.cancel = cancel
-	return at.checkpoint
+	return at.checkpointNeed
 }
 
-// set changes the attempt's state, and with it whether the uploader looks after the attempt.
-func (at *Attempt) set(change func()) {
-	at.up.mu.Lock()
-	defer at.up.mu.Unlock()
+// updateState changes the attempt's state, and with it whether the uploader looks after the attempt.
+func (at *Attempt) updateState(change func()) {
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
 	change()
 	if at.forgotten {
-		at.checkpoint, at.artifacts = nothing, nothing
+		at.checkpointNeed, at.artifactNeed = needNothing, needNothing
 	}
-	if at.checkpoint == nothing && at.artifacts == nothing {
-		delete(at.up.attempts, at)
+	if at.checkpointNeed == needNothing && at.artifactNeed == needNothing {
+		delete(at.uploader.attempts, at)
 	} else {
-		at.up.attempts[at] = true
+		at.uploader.attempts[at] = true
 	}
 }
 
 // needs returns what is to be uploaded of the attempt.
-func (at *Attempt) needs() (checkpoint, artifacts need) {
-	at.up.mu.Lock()
-	defer at.up.mu.Unlock()
-	return at.checkpoint, at.artifacts
+func (at *Attempt) needs() (checkpoint, artifacts uploadNeed) {
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
+	return at.checkpointNeed, at.artifactNeed
 }
 
-// current returns the attempts whose files are uploaded, in order.
-func (u *Uploader) current() []*Attempt {
+// activeAttempts returns the attempts whose files are uploaded, in order.
+func (u *Uploader) activeAttempts() []*Attempt {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return slices.SortedFunc(maps.Keys(u.attempts), func(x, y *Attempt) int { return x.Ref.Compare(y.Ref) })
 }
 
-// quietLook is the time between two looks at the directories of an attempt that has long printed nothing.
-const quietLook = 5 * time.Second
+// quietScanInterval is the time between two polls at the directories of an attempt that has long printed nothing.
+const quietScanInterval = 5 * time.Second
 
-// isDue reports whether a running attempt's directory should be looked at, and then updates the time of the last look.
-func (at *Attempt) isDue(looked *time.Time) bool {
+// isScanDue reports whether a running attempt's directory should be looked at, and then updates the time of the last poll.
+func (at *Attempt) isScanDue(lastScan *time.Time) bool {
 	now := time.Now()
-	if quiet, _ := at.Output.Quiet(now); quiet && now.Sub(*looked) < quietLook {
+	if quiet, _ := at.Output.Quiet(now); quiet && now.Sub(*lastScan) < quietScanInterval {
 		return false
 	}
-	*looked = now
+	*lastScan = now
 	return true
 }
 
-// nudge wakes the goroutine that waits on a channel of capacity 1. It never blocks.
-func nudge(c chan struct{}) {
+// wake wakes the goroutine that waits on a channel of capacity 1. It never blocks.
+func wake(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

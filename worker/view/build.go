@@ -41,7 +41,7 @@ func (v *View) build(p Project) (err error) {
 		return err
 	}
 	v.Partial, err = mirror.Mirror{
-		From: v.Top, To: v.tree(), Root: v.Root, Work: v.Work,
+		From: v.Top, To: v.treeDir(), Root: v.Root, Work: v.Work,
 		Needs: func(dir string) bool {
 			isListedByName := slices.Contains(v.Outputs, sweeps.LiteralPattern(dir))
 			return needed[dir] || isListedByName || v.Outputs.Below(dir)

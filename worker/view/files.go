@@ -22,15 +22,15 @@ func (v *View) duplicate(from, to string, info fs.FileInfo, share bool) error {
 		return nil
 	}
 	_, err := copyAndStat(from, to)
-	v.copies = v.copies || (share && err == nil)
+	v.lacksHardLinks = v.lacksHardLinks || (share && err == nil)
 	return err
 }
 
 // portableTarget returns the target of a link. An absolute target in the view becomes relative, so that it outlives the view.
 func (v *View) portableTarget(link string) string {
 	target := linkTarget(link)
-	if filepath.IsAbs(target) && fileio.Contains(v.tree(), target) {
-		return filepath.FromSlash(nameIn(filepath.Dir(link), target))
+	if filepath.IsAbs(target) && fileio.Contains(v.treeDir(), target) {
+		return filepath.FromSlash(relativeName(filepath.Dir(link), target))
 	}
 	return target
 }
@@ -113,8 +113,8 @@ func resolve(path string) (string, error) {
 	return filepath.EvalSymlinks(path)
 }
 
-// nameIn returns a path relative to a directory, with slashes.
-func nameIn(dir, path string) string {
+// relativeName returns a path relative to a directory, with slashes.
+func relativeName(dir, path string) string {
 	name, _ := filepath.Rel(dir, path) // it fails only for another volume, where no name matches anything
 	return filepath.ToSlash(name)
 }

@@ -64,7 +64,7 @@ func TestDataDirectoriesHaveTheSameListing(t *testing.T) {
 			if strings.HasPrefix(name, "a/repo/") && path.Ext(name) != ".png" {
 				put(t, snapshot, name)
 			}
-			switch relative := nameIn(work, name); path.Base(name) {
+			switch relative := relativeName(work, name); path.Base(name) {
 			case "loader.py":
 				sources = append(sources, name)
 			case "config.yaml":
@@ -95,7 +95,7 @@ func TestDataDirectoriesHaveTheSameListing(t *testing.T) {
 		}
 		for kind, cwd := range copies {
 			for _, dir := range dirs {
-				if diff := cmp.Diff(rglob(t, filepath.Join(top, dir)), rglob(t, filepath.Join(cwd, nameIn(work, dir)))); diff != "" {
+				if diff := cmp.Diff(rglob(t, filepath.Join(top, dir)), rglob(t, filepath.Join(cwd, relativeName(work, dir)))); diff != "" {
 					t.Fatalf("seed %d: %s in the %s (-project +copy):\n%s", seed, dir, kind, diff)
 				}
 			}

@@ -16,30 +16,30 @@ import (
 const maxCopied = 1 << 20
 
 // publish gives the project the new files below a directory of the view that are no outputs.
-func (v *View) publish(dir, refuge string) error {
+func (v *View) publish(dir, fallbackDir string) error {
 	entries, err := os.ReadDir(v.inView(dir))
 	for _, e := range entries {
 		name := path.Join(dir, e.Name())
 		info, statErr := e.Info()
 		if statErr != nil {
 			err = errors.Join(err, statErr)
-		} else if !v.Outputs.Covers(name) && e.Name() != "__pycache__" && (e.IsDir() || v.isOwn(name, info)) {
-			err = errors.Join(err, v.publishOrKeep(name, e.IsDir(), refuge))
+		} else if !v.Outputs.Covers(name) && e.Name() != "__pycache__" && (e.IsDir() || v.isWrittenByScript(name, info)) {
+			err = errors.Join(err, v.publishOrKeep(name, e.IsDir(), fallbackDir))
 		}
 	}
 	return err
 }
 
 // publishOrKeep gives the project a file or directory, or else puts it into the refuge.
-func (v *View) publishOrKeep(name string, isDirectory bool, refuge string) error {
+func (v *View) publishOrKeep(name string, isDirectory bool, fallbackDir string) error {
 	merges := func() bool { return isDirectory && fileio.IsDir(v.inProject(name)) }
 	if !merges() && v.publishEntry(name, v.inProject(name)) == nil {
 		return nil
 	}
 	if merges() { // another trial may have published it just now
-		return v.publish(name, refuge)
+		return v.publish(name, fallbackDir)
 	}
-	to := filepath.Join(refuge, filepath.FromSlash(name))
+	to := filepath.Join(fallbackDir, filepath.FromSlash(name))
 	return errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), v.publishEntry(name, to))
 }
 

@@ -14,13 +14,13 @@ import (
 	"swath/worker/code"
 )
 
-// writeEdited puts the trial's config files in place of the links to the user's. Like source files, they are not published.
-func (v *View) writeEdited(files []code.EditedFile) error {
+// writeConfigFiles puts the trial's config files in place of the links to the user's. Like source files, they are not published.
+func (v *View) writeConfigFiles(files []code.EditedFile) error {
 	v.Edited = map[string][]string{}
 	for _, f := range files {
 		name := path.Join(v.Work, f.Path)
 		file := v.inView(name)
-		if dir, err := resolve(filepath.Dir(file)); err != nil || !fileio.Contains(v.tree(), dir) { // never write through a link
+		if dir, err := resolve(filepath.Dir(file)); err != nil || !fileio.Contains(v.treeDir(), dir) { // never write through a link
 			return fmt.Errorf("the directory of %s cannot be listed", f.Path)
 		}
 		if err := fileio.RemoveTree(file); err != nil {
@@ -54,7 +54,7 @@ func (v *View) Unread() (file string, keys []string) {
 	for _, name := range unread {
 		keys = slices.DeleteFunc(slices.Clone(v.Edited[name]), func(key string) bool { return slices.Contains(delivered, key) })
 		if len(keys) > 0 {
-			return nameIn(v.Dir(), v.inView(name)), keys
+			return relativeName(v.Dir(), v.inView(name)), keys
 		}
 	}
 	return "", nil

@@ -20,7 +20,7 @@ func (v *View) Sync() error {
 	if v.Closed {
 		return nil
 	}
-	return v.store()
+	return v.storeOutputs()
 }
 
 // HasOutputs reports whether the checkpoint directory has an output.
@@ -34,12 +34,12 @@ func (v *View) HasOutputs() bool {
 func (v *View) IsStored(file string) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	inStore := nameIn(v.Store, file)
+	inStore := relativeName(v.Store, file)
 	return v.Stored[v.nameOfStored(inStore)] == inStore
 }
 
-// store makes the checkpoint directory have exactly the current outputs. The script's other files there stay as they are.
-func (v *View) store() error {
+// storeOutputs makes the checkpoint directory have exactly the current outputs. The script's other files there stay as they are.
+func (v *View) storeOutputs() error {
 	listed, err := v.listOutputs()
 	if err != nil {
 		return err
@@ -80,15 +80,15 @@ func (v *View) storeListed(now map[string]fs.FileInfo) (err error) {
 	changed := false
 	for name, inStore := range v.Stored {
 		if now[name] == nil {
-			err = errors.Join(err, v.unstore(inStore))
+			err = errors.Join(err, v.removeStoredOutput(inStore))
 			delete(v.Stored, name)
 			changed = true
 		}
 	}
 	for name, info := range now {
 		if v.Stored[name] == "" {
-			inStore := strings.ReplaceAll("/"+nameIn(v.Dir(), v.inView(name)), "/..", "/"+parentName)
-			v.Stored[name], changed = nameIn(v.Store, unusedPath(filepath.Join(v.Store, filepath.FromSlash(inStore)))), true
+			inStore := strings.ReplaceAll("/"+relativeName(v.Dir(), v.inView(name)), "/..", "/"+parentName)
+			v.Stored[name], changed = relativeName(v.Store, unusedPath(filepath.Join(v.Store, filepath.FromSlash(inStore)))), true
 		}
 		err = errors.Join(err, v.storeFile(name, info))
 	}
@@ -105,7 +105,7 @@ func (v *View) storeFile(name string, info fs.FileInfo) error {
 	switch {
 	case err != nil:
 		err = os.MkdirAll(filepath.Dir(to), 0o755)
-	case info.Mode().IsRegular() && v.isMirror(info, stored):
+	case info.Mode().IsRegular() && v.isStoredFileCurrent(info, stored):
 		return nil
 	case !info.Mode().IsRegular() && linkTarget(to) == v.portableTarget(from):
 		return nil
@@ -121,14 +121,14 @@ func (v *View) storeFile(name string, info fs.FileInfo) error {
 	return err
 }
 
-// isMirror reports whether a stored file is the output itself or, on a file system without hard links, a current copy.
-func (v *View) isMirror(output, stored fs.FileInfo) bool {
-	isCurrentCopy := v.copies && stampOf(output) == stampOf(stored)
+// isStoredFileCurrent reports whether a stored file is the output itself or, on a file system without hard links, a current copy.
+func (v *View) isStoredFileCurrent(output, stored fs.FileInfo) bool {
+	isCurrentCopy := v.lacksHardLinks && stampOf(output) == stampOf(stored)
 	return os.SameFile(output, stored) || isCurrentCopy
 }
 
-// unstore removes a stored output, and the directories that this leaves empty.
-func (v *View) unstore(inStore string) error {
+// removeStoredOutput removes a stored output, and the directories that this leaves empty.
+func (v *View) removeStoredOutput(inStore string) error {
 	if err := os.Remove(filepath.Join(v.Store, filepath.FromSlash(inStore))); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -154,7 +154,7 @@ func (v *View) restore() error {
 		if err != nil || d.IsDir() {
 			return err
 		}
-		inStore := nameIn(v.Store, file)
+		inStore := relativeName(v.Store, file)
 		name := v.nameOfStored(inStore)
 		if !v.Outputs.Covers(name) {
 			return nil

@@ -45,9 +45,9 @@ type View struct {
 	mu sync.Mutex
 	state
 	// Partial are the directories in which a recursive search misses files; see package mirror.
-	Partial  []string
-	copies   bool // a hard link has failed, so stored outputs may be copies
-	removing bool // its state is no longer saved, which would fail on a full disk
+	Partial        []string
+	lacksHardLinks bool // a hard link has failed, so stored outputs may be copies
+	removing       bool // its state is no longer saved, which would fail on a full disk
 }
 
 // stateFile exists from the moment that a script may run in the view.
@@ -98,7 +98,7 @@ func (v *View) create(dir string, p Project) (err error) {
 	if v.dir, err = resolve(dir); err != nil {
 		return err
 	}
-	if err := v.place(p); err != nil {
+	if err := v.chooseLayout(p); err != nil {
 		return err
 	}
 	if err := v.build(p); err != nil {
@@ -108,14 +108,14 @@ func (v *View) create(dir string, p Project) (err error) {
 	if err := v.restore(); err != nil {
 		return err
 	}
-	if err := v.writeEdited(p.Edited); err != nil { // last, because a checkpoint may have the config of a parent
+	if err := v.writeConfigFiles(p.Edited); err != nil { // last, because a checkpoint may have the config of a parent
 		return err
 	}
 	return v.save()
 }
 
-// place chooses the directory that the tree mirrors, which has all outputs and config files.
-func (s *state) place(p Project) error {
+// chooseLayout chooses the directory that the tree mirrors, which has all outputs and config files.
+func (s *state) chooseLayout(p Project) error {
 	work, err := resolve(p.Dir)
 	if err != nil {
 		return err
@@ -134,7 +134,7 @@ func (s *state) place(p Project) error {
 			s.Top = filepath.Dir(s.Top)
 		}
 	}
-	s.Root, s.Work = nameIn(s.Top, root), nameIn(s.Top, work)
+	s.Root, s.Work = relativeName(s.Top, root), relativeName(s.Top, work)
 	for _, pattern := range p.Outputs {
 		inTop := path.Join(sweeps.LiteralPattern(s.Work), pattern)
 		if !filepath.IsLocal(filepath.FromSlash(inTop)) || (sweeps.Outputs{inTop}).Covers(s.Work) {
@@ -166,10 +166,12 @@ func (v *View) save() error {
 	return fileio.ReplaceJSON(filepath.Join(v.dir, stateFile), &v.state)
 }
 
-func (v *View) tree() string { return filepath.Join(v.dir, "tree") }
+func (v *View) treeDir() string { return filepath.Join(v.dir, "tree") }
 
 // inView and inProject return the two paths of a name.
-func (v *View) inView(name string) string     { return filepath.Join(v.tree(), filepath.FromSlash(name)) }
+func (v *View) inView(name string) string {
+	return filepath.Join(v.treeDir(), filepath.FromSlash(name))
+}
 func (s *state) inProject(name string) string { return filepath.Join(s.Top, filepath.FromSlash(name)) }
 
 // Dir returns the working directory in the view.
@@ -203,7 +205,7 @@ func (s *state) nameOf(file string) (name string, inRepository bool) {
 	if err != nil || !fileio.Contains(s.inProject(s.Root), resolved) {
 		return "", false
 	}
-	return nameIn(s.Top, resolved), true
+	return relativeName(s.Top, resolved), true
 }
 
 // Written returns the paths of the files that the script has created in the view, including restored outputs.
@@ -222,7 +224,7 @@ func (v *View) walk(root string, enter func(dir string) bool, visit func(name st
 		if err == nil {
 			info, err = d.Info()
 		}
-		name := nameIn(v.tree(), file)
+		name := relativeName(v.treeDir(), file)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			return nil
@@ -230,15 +232,15 @@ func (v *View) walk(root string, enter func(dir string) bool, visit func(name st
 			return err
 		case d.IsDir() && d.Name() == "__pycache__", d.IsDir() && name != root && !enter(name):
 			return fs.SkipDir
-		case d.IsDir() || !v.isOwn(name, info):
+		case d.IsDir() || !v.isWrittenByScript(name, info):
 			return nil
 		}
 		return visit(name, info)
 	})
 }
 
-// isOwn reports whether the script made an entry that is no directory. Sockets and pipes have no content, and do not count.
-func (v *View) isOwn(name string, info fs.FileInfo) bool {
+// isWrittenByScript reports whether the script made an entry that is no directory. Sockets and pipes have no content, and do not count.
+func (v *View) isWrittenByScript(name string, info fs.FileInfo) bool {
 	if info.Mode()&fs.ModeSymlink != 0 {
 		return linkTarget(v.inView(name)) != v.inProject(name)
 	}
@@ -248,13 +250,13 @@ func (v *View) isOwn(name string, info fs.FileInfo) bool {
 
 // Close ends the view's use, after the script has ended: the checkpoint directory gets the final outputs, and the project gets the other
 // new files. What the project cannot take goes to the directory refuge. The view keeps its files until Remove. Close may be repeated.
-func (v *View) Close(refuge string) error {
+func (v *View) Close(fallbackDir string) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.Closed {
 		return nil
 	}
-	if err := errors.Join(v.store(), v.publish(".", refuge)); err != nil {
+	if err := errors.Join(v.storeOutputs(), v.publish(".", fallbackDir)); err != nil {
 		return err
 	}
 	v.Closed = true
@@ -263,11 +265,11 @@ func (v *View) Close(refuge string) error {
 
 // Remove frees a directory that may have a view. It closes the view first. If that fails, the files may have no other copy, so they are
 // moved aside, and the error says where to.
-func Remove(dir, refuge string) error {
+func Remove(dir, fallbackDir string) error {
 	v, err := Open(dir)
 	if v != nil && err == nil {
 		v.removing = true
-		if err = v.Close(refuge); err == nil {
+		if err = v.Close(fallbackDir); err == nil {
 			err = os.Remove(filepath.Join(dir, stateFile)) // first, or closing a half-removed view would delete stored outputs
 		}
 	}

@@ -85,7 +85,7 @@ func (f fixture) want(dir string, want map[string]string) {
 			return err
 		}
 		b, err := os.ReadFile(path)
-		got[nameIn(dir, path)] = strings.TrimSpace(string(b))
+		got[relativeName(dir, path)] = strings.TrimSpace(string(b))
 		return err
 	}))
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -26,40 +26,40 @@ import (
 var source string
 
 const (
-	// patience is how long a trial waits for a template that is doing its imports: the trial would need as long for
+	// importTimeout is how long a trial waits for a template that is doing its imports: the trial would need as long for
 	// its own. The first trial waits, too, so the imports are done once.
-	patience = time.Minute
-	// answer is how long a fork may take to become a trial's process.
-	answer = 10 * time.Second
-	// retry is when a program that was refused is tried again.
-	retry = 10 * time.Minute
+	importTimeout = time.Minute
+	// forkTimeout is how long a fork may take to become a trial's process.
+	forkTimeout = 10 * time.Second
+	// retryDelay is when a program that was refused is tried again.
+	retryDelay = 10 * time.Minute
 )
 
 // Templates are the templates of this process, one for each program. The zero value is ready for use.
 type Templates struct {
-	mu  sync.Mutex
-	all map[string]*template
+	mu        sync.Mutex
+	byProgram map[string]*template
 }
 
 // template is a process that does a program's imports, or has done them.
 type template struct {
-	began   time.Time
-	env     []string
-	process *os.Process
-	conn    *net.UnixConn
-	ready   chan struct{} // closed when refused and remark are set
-	gone    chan struct{} // closed when the process has ended
-	refused string        // why trials cannot be forked; empty if they can
-	remark  string        // which imports were left out
-	forks   atomic.Int64  // how many trials were forked
-	idle    bool          // it exited on its own after the trial for which it was started; set before gone
+	startTime   time.Time
+	env         []string
+	process     *os.Process
+	conn        *net.UnixConn
+	importsDone chan struct{} // closed when refusal and remark are set
+	done        chan struct{} // closed when the process has ended
+	refusal     string        // why trials cannot be forked; empty if they can
+	remark      string        // which imports were left out
+	forks       atomic.Int64  // how many trials were forked
+	idle        bool          // it exited on its own after the trial for which it was started; set before done
 }
 
 // Start starts a process like [os.StartProcess]: as a fork of the program's template if possible, or else plainly. how
 // is a human-readable description of which, and why. Start does not wait for a template any more when hurry is closed.
 func (t *Templates) Start(path string, argv []string, attr *os.ProcAttr, hurry <-chan struct{}) (p *os.Process, how string, err error) {
 	why := "the command is not a Python interpreter with a script"
-	if options, program := script(path, argv); program > 0 {
+	if options, program := splitPythonCommand(path, argv); program > 0 {
 		p, why = t.fork(path, argv, options, program, attr, hurry)
 	}
 	if p != nil {
@@ -70,48 +70,48 @@ func (t *Templates) Start(path string, argv []string, attr *os.ProcAttr, hurry <
 }
 
 // fork returns a fork that runs the command, or says why there is none.
-func (t *Templates) fork(path string, argv []string, options, program int, attr *os.ProcAttr, hurry <-chan struct{}) (*os.Process, string) {
+func (t *Templates) fork(path string, argv []string, options, program int, attr *os.ProcAttr, cancel <-chan struct{}) (*os.Process, string) {
 	key := strings.Join(append([]string{path, attr.Dir}, argv[:program]...), "\x00")
 	t.mu.Lock()
-	one := t.all[key]
-	if one == nil || one.over() {
-		next, err := prepare(path, argv, options, attr)
+	tmpl := t.byProgram[key]
+	if tmpl == nil || tmpl.needsReplacement() {
+		next, err := startTemplate(path, argv, options, attr)
 		if err != nil {
 			t.mu.Unlock()
 			return nil, err.Error()
 		}
-		if t.all == nil {
-			t.all = map[string]*template{}
+		if t.byProgram == nil {
+			t.byProgram = map[string]*template{}
 		}
-		maps.DeleteFunc(t.all, func(_ string, other *template) bool { return other.over() })
-		t.all[key], one = next, next
+		maps.DeleteFunc(t.byProgram, func(_ string, other *template) bool { return other.needsReplacement() })
+		t.byProgram[key], tmpl = next, next
 	}
 	t.mu.Unlock()
 	select {
-	case <-one.ready:
-	case <-hurry:
+	case <-tmpl.importsDone:
+	case <-cancel:
 		return nil, "it could not wait for the imports"
-	case <-time.After(patience):
-		return nil, fmt.Sprintf("the imports take longer than %s", patience)
+	case <-time.After(importTimeout):
+		return nil, fmt.Sprintf("the imports take longer than %s", importTimeout)
 	}
-	if one.refused != "" {
-		return nil, one.refused
+	if tmpl.refusal != "" {
+		return nil, tmpl.refusal
 	}
-	if one.ended() {
+	if tmpl.hasExited() {
 		return nil, "trials start too rarely, so the preloaded process timed out"
 	}
-	p, why, err := one.fork(argv, attr)
+	p, why, err := tmpl.fork(argv, attr)
 	if err != nil {
-		one.end()
+		tmpl.end()
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if t.all[key] == one {
-			delete(t.all, key)
+		if t.byProgram[key] == tmpl {
+			delete(t.byProgram, key)
 		}
 		return nil, fmt.Sprintf("the preloaded process is no longer usable (%v)", err)
 	}
-	if p != nil && one.remark != "" {
-		why = "; " + one.remark
+	if p != nil && tmpl.remark != "" {
+		why = "; " + tmpl.remark
 	}
 	return p, why
 }
@@ -120,33 +120,33 @@ func (t *Templates) fork(path string, argv []string, options, program int, attr 
 func (t *Templates) Close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, one := range t.all {
+	for _, one := range t.byProgram {
 		_ = one.process.Kill() // it may have ended
 	}
 }
 
-// over reports whether another template should take this one's place. A template that was of no use is not worth
+// needsReplacement reports whether another template should take this one's place. A template that was of no use is not worth
 // another one soon.
-func (t *template) over() bool {
-	if !t.ended() {
+func (t *template) needsReplacement() bool {
+	if !t.hasExited() {
 		return false
 	}
 	wasUseful := t.forks.Load() > 0 && !t.idle
-	return wasUseful || time.Since(t.began) > retry
+	return wasUseful || time.Since(t.startTime) > retryDelay
 }
 
-func (t *template) ended() bool {
+func (t *template) hasExited() bool {
 	select {
-	case <-t.gone:
+	case <-t.done:
 		return true
 	default:
 		return false
 	}
 }
 
-// script returns where the interpreter's options end in a command of Python, and where the program's arguments begin.
+// splitPythonCommand returns where the interpreter's options end in a command of Python, and where the program's arguments begin.
 // Both are 0 for another command.
-func script(path string, argv []string) (options, program int) {
+func splitPythonCommand(path string, argv []string) (options, program int) {
 	if name := path[strings.LastIndexByte(path, '/')+1:]; strings.Trim(strings.TrimPrefix(name, "python"), ".0123456789") != "" {
 		return 0, 0
 	}
@@ -167,13 +167,13 @@ func script(path string, argv []string) (options, program int) {
 	return 0, 0
 }
 
-// run is how Python runs the template. Its name must not be that of a file: libraries read the source of the functions that called them, and the
+// bootstrapCode is how Python runs the template. Its name must not be that of a file: libraries read the source of the functions that called them, and the
 // trial may have a pipe as descriptor 4.
-var run = fmt.Sprintf(`exec(compile(__import__("os").pread(4, %d, 0), "<swath>", "exec"))`, len(source))
+var bootstrapCode = fmt.Sprintf(`exec(compile(__import__("os").pread(4, %d, 0), "<swath>", "exec"))`, len(source))
 
-// prepare starts a template.
-func prepare(path string, argv []string, options int, attr *os.ProcAttr) (*template, error) {
-	ours, theirs, err := pair()
+// startTemplate starts a template.
+func startTemplate(path string, argv []string, options int, attr *os.ProcAttr) (*template, error) {
+	ours, theirs, err := socketPair()
 	if err != nil {
 		return nil, err
 	}
@@ -202,7 +202,7 @@ func prepare(path string, argv []string, options int, attr *os.ProcAttr) (*templ
 	// The process shows other processes the trial's command and report file in the place of its own arguments and of a
 	// variable.
 	const longer, longest = 200, 4200 // bytes: how much longer another trial's command may be, and a path
-	words := slices.Concat(argv[:options], []string{"-c", run, strconv.Itoa(options)}, argv, []string{strings.Repeat("-", longer)})
+	words := slices.Concat(argv[:options], []string{"-c", bootstrapCode, strconv.Itoa(options)}, argv, []string{strings.Repeat("-", longer)})
 	p, err := os.StartProcess(path, words, &os.ProcAttr{
 		Dir: attr.Dir, Env: append(env, "SWATH_WARM_ROOM="+strings.Repeat("-", longest)), Files: []*os.File{files[0], files[1], files[2], theirs, files[3]}, Sys: attr.Sys,
 	})
@@ -210,28 +210,28 @@ func prepare(path string, argv []string, options int, attr *os.ProcAttr) (*templ
 		_ = ours.Close()
 		return nil, err
 	}
-	t := &template{began: time.Now(), env: env, process: p, conn: ours, ready: make(chan struct{}), gone: make(chan struct{})}
-	go t.attend()
+	t := &template{startTime: time.Now(), env: env, process: p, conn: ours, importsDone: make(chan struct{}), done: make(chan struct{})}
+	go t.supervise()
 	return t, nil
 }
 
-// attend waits for the template's answer and for its end.
-func (t *template) attend() {
+// supervise waits for the template's answer and for its end.
+func (t *template) supervise() {
 	line, err := bufio.NewReader(t.conn).ReadString('\n')
 	kind, text, _ := strings.Cut(strings.TrimSpace(line), " ")
 	switch {
 	case err != nil:
-		t.refused = "the preloading process has exited"
+		t.refusal = "the preloading process has exited"
 	case kind == "refused":
-		t.refused = text
+		t.refusal = text
 	default:
 		t.remark = text
 	}
-	close(t.ready)
+	close(t.importsDone)
 	end, err := t.process.Wait()
 	t.idle = err == nil && end.Success() && t.forks.Load() < 2
 	t.end()
-	close(t.gone)
+	close(t.done)
 }
 
 // end lets the template end: it reads that the connection is closed.
@@ -239,7 +239,7 @@ func (t *template) end() { _ = t.conn.Close() }
 
 // fork makes a process that runs the command. Without an error, there is either a process or a reason.
 func (t *template) fork(argv []string, attr *os.ProcAttr) (p *os.Process, why string, err error) {
-	ours, theirs, err := pair()
+	ours, theirs, err := socketPair()
 	if err != nil {
 		return nil, "", err
 	}
@@ -254,11 +254,11 @@ func (t *template) fork(argv []string, attr *os.ProcAttr) (p *os.Process, why st
 	if err != nil {
 		return nil, "", err
 	}
-	if err := ours.SetDeadline(time.Now().Add(answer)); err != nil {
+	if err := ours.SetDeadline(time.Now().Add(forkTimeout)); err != nil {
 		return nil, "", err
 	}
 	job := []string{strconv.Itoa(os.Getpid()), strconv.Itoa(len(argv))}
-	text := []byte(strings.Join(slices.Concat(job, argv, difference(t.env, attr.Env)), "\x00"))
+	text := []byte(strings.Join(slices.Concat(job, argv, environChanges(t.env, attr.Env)), "\x00"))
 	_, _ = ours.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(text))), text...)) // a template that ends says why
 	line, err := bufio.NewReader(ours).ReadBytes('\n')
 	if err != nil {
@@ -284,8 +284,8 @@ func (t *template) fork(argv []string, attr *os.ProcAttr) (p *os.Process, why st
 	return p, "", nil
 }
 
-// difference returns the variables that were added or changed, and the names of those that are missing.
-func difference(before, now []string) (list []string) {
+// environChanges returns the variables that were added or changed, and the names of those that are missing.
+func environChanges(before, now []string) (list []string) {
 	for _, kv := range now {
 		if !slices.Contains(before, kv) {
 			list = append(list, kv)
@@ -300,8 +300,8 @@ func difference(before, now []string) (list []string) {
 	return list
 }
 
-// pair returns the two ends of a connection.
-func pair() (ours *net.UnixConn, theirs *os.File, err error) {
+// socketPair returns the two ends of a connection.
+func socketPair() (ours *net.UnixConn, theirs *os.File, err error) {
 	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, nil, fmt.Errorf("make a connection: %w", err)
@@ -317,8 +317,8 @@ func pair() (ours *net.UnixConn, theirs *os.File, err error) {
 	return conn.(*net.UnixConn), theirs, nil
 }
 
-// adopting counts the forks that are being made.
-var adopting struct {
+// pendingForks counts the forks that are being made.
+var pendingForks struct {
 	sync.Mutex
 	n int
 }
@@ -327,11 +327,11 @@ var adopting struct {
 // the orphans of trials go to the system's first process, as usual.
 func adoptOrphans() (stop func()) {
 	add := func(n int) {
-		adopting.Lock()
-		defer adopting.Unlock()
-		adopting.n += n
+		pendingForks.Lock()
+		defer pendingForks.Unlock()
+		pendingForks.n += n
 		on := uintptr(0)
-		if adopting.n > 0 {
+		if pendingForks.n > 0 {
 			on = 1
 		}
 		_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, on, 0, 0, 0) // without it the fork exits on its own

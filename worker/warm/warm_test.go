@@ -518,7 +518,7 @@ func left(t *testing.T, dir string) bool {
 
 // A template that timed out is not replaced by the next trial: its successor would probably wait in vain, too.
 func TestIdleTemplateIsNeitherUsedNorReplaced(t *testing.T) {
-	ours, theirs, err := pair()
+	ours, theirs, err := socketPair()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -528,14 +528,14 @@ func TestIdleTemplateIsNeitherUsedNorReplaced(t *testing.T) {
 	}
 	closed := make(chan struct{})
 	close(closed)
-	idle := &template{began: time.Now(), conn: ours, ready: closed, gone: closed, idle: true}
+	idle := &template{startTime: time.Now(), conn: ours, importsDone: closed, done: closed, idle: true}
 	const key = "python3\x00work\x00python3\x00train.py"
-	all := Templates{all: map[string]*template{key: idle}}
+	all := Templates{byProgram: map[string]*template{key: idle}}
 	attr := &os.ProcAttr{Dir: "work", Files: []*os.File{os.Stdin}}
 	if p, why := all.fork("python3", []string{"python3", "train.py"}, 1, 2, attr, nil); p != nil || !strings.Contains(why, "trials start too rarely") {
 		t.Errorf("got the process %v and the reason %q", p, why)
 	}
-	if all.all[key] != idle {
+	if all.byProgram[key] != idle {
 		t.Error("the template was forgotten, so the next trial would start another")
 	}
 }

@@ -19,28 +19,28 @@ import (
 // Recording says what [Program.Record] records besides the program's own files.
 type Recording struct {
 	Task   *sweeps.Task // its outputs and data are left out
-	Values []any        // those of the parameters, which may name more files of the version; see [Named]
+	Values []any        // those of the parameters, which may name more files of the version; see [NamedFilesVersion]
 	Sent   Tree         // the snapshot; zero for none
 }
 
 // Record returns the files of the program's version and the other scripts and configs of its project, with as much of their text as a sweep
 // stores. The caller adds the version, the data and the ID.
-func (p *Program) Record(of Recording) sweeps.SourceText {
+func (p *Program) Record(options Recording) sweeps.SourceText {
 	isSkipped := func(name string) bool {
-		return of.Task.Outputs.Covers(name) || slices.ContainsFunc(of.Task.Data, func(d sweeps.Data) bool { return strings.HasPrefix(name+"/", d.Path+"/") })
+		return options.Task.Outputs.Covers(name) || slices.ContainsFunc(options.Task.Data, func(d sweeps.Data) bool { return strings.HasPrefix(name+"/", d.Path+"/") })
 	}
 	project := OpenProject(p.dir, isSkipped)
-	r := recorder{project: project, room: sweeps.MaxSourceText, seen: map[string]bool{}, others: map[string]*Project{}}
+	r := recorder{project: project, bytesLeft: sweeps.MaxSourceText, seen: map[string]bool{}, outsideProjects: map[string]*Project{}}
 	r.Dir, r.Partial = strings.ToValidUTF8(project.dir, "_"), project.partial
 	r.Inode, _ = fileio.Inode(p.dir) // without it, no directory counts as the submitter's
 	programs := []*Program{p}
-	for _, v := range of.Values {
+	for _, v := range options.Values {
 		if name, _ := v.(string); name != "" && fileio.IsFile(p.abs(name)) {
 			programs = append(programs, Open(p.dir, []string{name}))
 		}
 	}
 	for _, program := range programs {
-		for _, f := range program.versioned() {
+		for _, f := range program.versionedFiles() {
 			if name, err := filepath.Rel(p.dir, f.path); err == nil && filepath.IsLocal(filepath.Join(project.dir, name)) {
 				r.add(filepath.ToSlash(name), f.path, sweeps.FileOfVersion)
 			} else {
@@ -49,14 +49,14 @@ func (p *Program) Record(of Recording) sweeps.SourceText {
 		}
 	}
 	for _, name := range project.sources {
-		r.add(project.fromWork(name), project.abs(name), sweeps.FileOfProject)
+		r.add(project.relativeToWorkDir(name), project.abs(name), sweeps.FileOfProject)
 	}
 	r.count = 0
-	for _, file := range of.Sent.Files {
-		name, err := filepath.Rel(project.root, filepath.Join(of.Sent.Root, file))
+	for _, file := range options.Sent.Files {
+		name, err := filepath.Rel(project.root, filepath.Join(options.Sent.Root, file))
 		name = filepath.ToSlash(name)
-		if err == nil && !project.isOutput(name) && !isSkipped(project.fromWork(name)) {
-			r.add(project.fromWork(name), project.abs(name), sweeps.FileOfSnapshot)
+		if err == nil && !project.isOutput(name) && !isSkipped(project.relativeToWorkDir(name)) {
+			r.add(project.relativeToWorkDir(name), project.abs(name), sweeps.FileOfSnapshot)
 		}
 	}
 	return r.SourceText
@@ -64,10 +64,10 @@ func (p *Program) Record(of Recording) sweeps.SourceText {
 
 type recorder struct {
 	sweeps.SourceText
-	project     *Project
-	room, count int
-	seen        map[string]bool
-	others      map[string]*Project // the directories of the files outside the project
+	project          *Project
+	bytesLeft, count int
+	seen             map[string]bool
+	outsideProjects  map[string]*Project // the directories of the files outside the project
 }
 
 func (r *recorder) add(name, file string, role sweeps.FileRole) {
@@ -79,7 +79,7 @@ func (r *recorder) add(name, file string, role sweeps.FileRole) {
 		return
 	}
 	r.seen[name] = true
-	f := sweeps.SourceFile{Path: name, Role: role, Omitted: true, Tracked: r.project.tracked[path.Join(r.project.dir, name)]}
+	f := sweeps.SourceFile{Path: name, Role: role, Omitted: true, Tracked: r.project.isTracked[path.Join(r.project.dir, name)]}
 	info, stamp := stampOf(file)
 	content, digest := contentOf(file, info)
 	if digest == sweeps.DigestMissing {
@@ -90,10 +90,10 @@ func (r *recorder) add(name, file string, role sweeps.FileRole) {
 	}
 	f.Digest, f.Stamp, f.Executable = digest, stamp, info.Mode()&0o100 != 0
 	isText := int64(len(content)) == info.Size() && !slices.Contains(content, 0)
-	if isText && len(content) <= r.room && r.mayStore(f, file) {
+	if isText && len(content) <= r.bytesLeft && r.mayStore(f, file) {
 		f.Text = string(content)
 		f.Omitted = false
-		r.room = r.room - len(content)
+		r.bytesLeft = r.bytesLeft - len(content)
 	}
 	r.Files, r.count = append(r.Files, f), r.count+1
 }
@@ -103,10 +103,10 @@ func (r *recorder) mayStore(f sweeps.SourceFile, file string) bool {
 	switch f.Role {
 	case sweeps.FileOutside:
 		dir := filepath.Dir(file)
-		if r.others[dir] == nil {
-			r.others[dir] = OpenProject(dir, func(name string) bool { return strings.Contains(name, "/") })
+		if r.outsideProjects[dir] == nil {
+			r.outsideProjects[dir] = OpenProject(dir, func(name string) bool { return strings.Contains(name, "/") })
 		}
-		return !isConfig(f.Path) && !r.others[dir].MayBeSecret(f.Path)
+		return !isConfig(f.Path) && !r.outsideProjects[dir].MayBeSecret(f.Path)
 	case sweeps.FileOfSnapshot:
 		return false
 	case sweeps.FileOfProject:
@@ -148,16 +148,16 @@ func DigestOf(file string) string {
 	return digest
 }
 
-// versioned returns the files that count for the version.
-func (p *Program) versioned() []file {
+// versionedFiles returns the files that count for the version.
+func (p *Program) versionedFiles() []file {
 	p.Digest()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(p.files), func(f file) bool { return f.digest == "" || slices.Contains(p.data, f.path) })
 }
 
-// relative returns the name of a file in a version, which does not depend on where the program's directory is.
-func (p *Program) relative(path string) string {
+// relativeName returns the name of a file in a version, which does not depend on where the program's directory is.
+func (p *Program) relativeName(path string) string {
 	name, err := filepath.Rel(p.dir, path)
 	if err != nil || strings.HasPrefix(name, "..") {
 		name = filepath.Base(path)

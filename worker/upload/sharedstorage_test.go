@@ -60,7 +60,7 @@ func (f *fixture) sharedFiles() []string {
 
 func TestSnapshotOnSharedStorageNeedsNoLocalCopyAndSurvivesAsUnsent(t *testing.T) {
 	f, c, at := newSharingFixture(t)
-	f.must(f.up.collectShared(f.Context()))
+	f.must(f.up.collectSharedGarbage(f.Context()))
 	c.err = sweeps.ErrUnavailable
 	f.uploadDue(at)
 	if local, _ := os.ReadDir(f.up.packedDir()); len(local) > 0 || len(f.sharedFiles()) != 1 {
@@ -101,14 +101,14 @@ func TestCheckpointsAreUploadedWhileTheSharedDirectoryIsUnmounted(t *testing.T) 
 	f.must(os.Rename(root, away))
 	f.save(at, 2, 0.4)
 	f.uploadDue(at)
-	f.must(f.up.collectShared(f.Context()))
+	f.must(f.up.collectSharedGarbage(f.Context()))
 	if f.lastCheckpoint().Step != 2 || !c.report.Unmarked || fileio.IsDir(root) {
 		t.Fatalf("uploaded %v, reported %+v", f.checkpoints, c.report)
 	}
 	f.must(os.Rename(away, root))
 	f.save(at, 3, 0.3)
 	f.uploadDue(at)
-	f.must(f.up.collectShared(f.Context()))
+	f.must(f.up.collectSharedGarbage(f.Context()))
 	if len(c.recorded) != 2 || f.uploads != 1 || c.report.Problem != "" {
 		t.Errorf("shared %v, uploaded %d, reported %+v", c.recorded, f.uploads, c.report)
 	}

@@ -42,17 +42,17 @@ func IsToolDir(dir string, entries []fs.DirEntry) bool {
 
 // List returns up to so many entries of a directory, sorted by name, and whether these are all. A missing or forbidden directory has
 // none, as for a script. Any other error may pass, so it says nothing about the entries.
-func List(dir string, most int) (entries []fs.DirEntry, complete bool, err error) {
+func List(dir string, maxEntries int) (entries []fs.DirEntry, complete bool, err error) {
 	f, err := os.Open(dir)
 	if err == nil {
-		entries, err = f.ReadDir(most + 1)
+		entries, err = f.ReadDir(maxEntries + 1)
 		_ = f.Close() // opened for reading
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		err = nil
 	}
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
-	return entries[:min(len(entries), most)], len(entries) <= most && err == nil, err
+	return entries[:min(len(entries), maxEntries)], len(entries) <= maxEntries && err == nil, err
 }
 
 // IsScript reports whether a file's name is that of a script, which may compute paths from its own location.

@@ -28,7 +28,7 @@ func openPlain(path string, flags int) (*os.File, error) {
 // flush it to the disk at once. If an earlier attempt linked the file or changed its
 // permissions, a new file replaces it.
 func overwrite(path string, data []byte) error {
-	if rewrite(path, data) {
+	if rewriteInPlace(path, data) {
 		return nil
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -37,8 +37,8 @@ func overwrite(path string, data []byte) error {
 	return os.WriteFile(path, data, 0o644)
 }
 
-// rewrite makes data the content of a file, in place, and reports whether it succeeded.
-func rewrite(path string, data []byte) bool {
+// rewriteInPlace makes data the content of a file, in place, and reports whether it succeeded.
+func rewriteInPlace(path string, data []byte) bool {
 	fd, err := syscall.Open(path, syscall.O_CREAT|syscall.O_WRONLY|syscall.O_NOFOLLOW|syscall.O_CLOEXEC, 0o644)
 	if err != nil {
 		return false

@@ -20,18 +20,18 @@ const maxHidden = 10_000
 // the list is incomplete.
 func Hidden(dir string, outputs sweeps.Outputs) (files []string, more bool) {
 	var s state
-	if s.place(Project{Dir: dir, Root: dir, Outputs: outputs}) != nil {
+	if s.chooseLayout(Project{Dir: dir, Root: dir, Outputs: outputs}) != nil {
 		return nil, false // the trials report it
 	}
-	more = s.eachHidden(func(name string, _ fs.FileInfo) {
-		files = append(files, nameIn(s.inProject(s.Work), s.inProject(name)))
+	more = s.eachHiddenFile(func(name string, _ fs.FileInfo) {
+		files = append(files, relativeName(s.inProject(s.Work), s.inProject(name)))
 	})
 	return files, more
 }
 
-// eachHidden visits the project's files at the output paths, except source files and placeholders such as .gitkeep. It follows the
+// eachHiddenFile visits the project's files at the output paths, except source files and placeholders such as .gitkeep. It follows the
 // links that lead to outputs, as the view does.
-func (s *state) eachHidden(visit func(name string, info fs.FileInfo)) (more bool) {
+func (s *state) eachHiddenFile(visit func(name string, info fs.FileInfo)) (more bool) {
 	left := maxHidden
 	for queue := []string{"."}; len(queue) > 0; queue = queue[1:] {
 		dir := queue[0]
@@ -60,7 +60,7 @@ func (s *state) eachHidden(visit func(name string, info fs.FileInfo)) (more bool
 
 func (s *state) hiddenSignature() uint64 {
 	hash := fnv.New64a()
-	s.eachHidden(func(name string, info fs.FileInfo) { _, _ = fmt.Fprintln(hash, name, stampOf(info)) }) // never fails
+	s.eachHiddenFile(func(name string, info fs.FileInfo) { _, _ = fmt.Fprintln(hash, name, stampOf(info)) }) // never fails
 	return hash.Sum64()
 }
 

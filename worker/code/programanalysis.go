@@ -20,91 +20,91 @@ import (
 // Values returns what the macros of a task's command stand for on this machine, for a program in a directory. The
 // names and the parameters' file are the trial's.
 func Values(dir string, task *sweeps.Task) command.Values {
-	return command.Values{LookupEnv: os.LookupEnv, Windows: runtime.GOOS == "windows", Program: cmp.Or(source(dir, task), &command.Program{})}
+	return command.Values{LookupEnv: os.LookupEnv, Windows: runtime.GOOS == "windows", Program: cmp.Or(analyzeProgram(dir, task), &command.Program{})}
 }
 
-// sources caches what the source of a program says, by its directory and the task's command. The trials of a sweep
+// sourceCache caches what the source of a program says, by its directory and the task's command. The trials of a sweep
 // share a program.
-var sources struct {
+var sourceCache struct {
 	sync.Mutex
 	known map[[2]string]*knownSource
 }
 
 type knownSource struct {
-	files  *Program // nil if the command names no file that says anything
-	read   func([]command.Source) *command.Program
-	now    Version
-	says   *command.Program // nil for a program as W&B expects it
-	looked time.Time
+	files     *Program // nil if the command names no file that says anything
+	parse     func([]command.Source) *command.Program
+	version   Version
+	program   *command.Program // nil for a program as W&B expects it
+	lastCheck time.Time
 }
 
-// source reads how a task's program is started and takes its parameters. It returns nil if nothing says so.
-func source(dir string, task *sweeps.Task) *command.Program {
+// analyzeProgram reads how a task's program is started and takes its parameters. It returns nil if nothing says so.
+func analyzeProgram(dir string, task *sweeps.Task) *command.Program {
 	if task.Trainer != "" {
 		return nil
 	}
-	sources.Lock()
-	defer sources.Unlock()
+	sourceCache.Lock()
+	defer sourceCache.Unlock()
 	key := [2]string{dir, task.Program + "\x00" + strings.Join(task.Command, "\x00")}
-	s := sources.known[key]
-	if s == nil || (s.files == nil && time.Since(s.looked) > time.Second) { // the file may be copied there
-		if len(sources.known) >= 100 || sources.known == nil {
-			sources.known = map[[2]string]*knownSource{}
+	s := sourceCache.known[key]
+	if s == nil || (s.files == nil && time.Since(s.lastCheck) > time.Second) { // the file may be copied there
+		if len(sourceCache.known) >= 100 || sourceCache.known == nil {
+			sourceCache.known = map[[2]string]*knownSource{}
 		}
 		s = findSource(dir, task)
-		sources.known[key] = s
+		sourceCache.known[key] = s
 	}
 	if s.files == nil {
-		return s.says
+		return s.program
 	}
-	if now := s.files.Version(); s.says == nil || now.Digest != s.now.Digest {
-		files := s.files.texts(imported) // most scripts give the programs that they run other arguments
+	if now := s.files.Version(); s.program == nil || now.Digest != s.version.Digest {
+		files := s.files.texts(reachImported) // most scripts give the programs that they run other arguments
 		if len(files) > 0 && command.Forwards(files[0]) != nil {
-			files = s.files.texts(called)
+			files = s.files.texts(reachCalled)
 		}
 		if len(files) == 0 {
 			return nil
 		}
-		s.now, s.says = now, s.read(files)
+		s.version, s.program = now, s.parse(files)
 	}
-	return s.says
+	return s.program
 }
 
 // findSource finds the file that tells how the program of a task takes its parameters: the program, a script of
 // Python in the command, or a binary that the command runs.
 func findSource(dir string, task *sweeps.Task) *knownSource {
-	s := &knownSource{read: readProgram, looked: time.Now()}
+	s := &knownSource{parse: readProgram, lastCheck: time.Now()}
 	name, words := task.Program, command.Receiver(task.Command)
 	for i, word := range words {
 		switch {
 		case name != "":
 		case strings.HasSuffix(word, ".py"):
 			name = word
-			if !runsNext(words[:i]) {
-				s.read = readUnconfirmed
+			if !runsNextWord(words[:i]) {
+				s.parse = readUnconfirmed
 			}
-		case command.Script(word, nil) && forwards(dir, word):
+		case command.Script(word, nil) && forwardsArguments(dir, word):
 			name = word
-		case command.Script(word, nil) && !mentions(filepath.Join(dir, word), "python"): // else it may pass the words on to Python
-			s.says = command.Foreign()
+		case command.Script(word, nil) && !fileMayContain(filepath.Join(dir, word), "python"): // else it may pass the words on to Python
+			s.program = command.Foreign()
 		case i > 0 && words[i-1] == "-m": // a module of Python, behind its packages
-			if files := modules([]string{dir}, word); len(files) > 0 {
+			if files := moduleFiles([]string{dir}, word); len(files) > 0 {
 				name = files[len(files)-1]
 			}
 		}
 	}
 	name = cmp.Or(name, makefile(dir, task.Command))
 	if name == "" {
-		name = compiled(dir, task.Command)
-		s.read = func(files []command.Source) *command.Program { return command.ReadBinary(files[0].Text) }
+		name = compiledProgramPath(dir, task.Command)
+		s.parse = func(files []command.Source) *command.Program { return command.ReadBinary(files[0].Text) }
 	}
 	if name == "" {
 		return s
 	}
-	if files := Open(dir, []string{name}); len(files.named) > 0 {
+	if files := Open(dir, []string{name}); len(files.namedPaths) > 0 {
 		s.files = files
 	} else if filepath.Base(name) == name && mayBeInPath(dir, name) {
-		s.says = command.ReadProgram(nil) // whoever starts a program that is nowhere says where it was looked for
+		s.program = command.ReadProgram(nil) // whoever starts a program that is nowhere says where it was looked for
 	}
 	return s
 }
@@ -122,8 +122,8 @@ var launchers = []string{
 	"${interpreter}", "torchrun", "torch.distributed.run", "torch.distributed.launch", "accelerate", "accelerate.commands.launch", "deepspeed", "uv", "ipython",
 }
 
-// runsNext reports whether the word after these is the script that a command runs, and not an argument of another program.
-func runsNext(words []string) bool {
+// runsNextWord reports whether the word after these is the script that a command runs, and not an argument of another program.
+func runsNextWord(words []string) bool {
 	runs := true
 	for i, word := range words {
 		name := filepath.Base(word)
@@ -160,22 +160,22 @@ func makefile(dir string, items []string) string {
 	return ""
 }
 
-// forwards reports whether a file is a shell's script that passes its arguments on to another program, which is there, too.
-func forwards(dir, name string) bool {
+// forwardsArguments reports whether a file is a shell's script that passes its arguments on to another program, which is there, too.
+func forwardsArguments(dir, name string) bool {
 	text, err := os.ReadFile(filepath.Join(dir, name))
 	return err == nil && slices.ContainsFunc(command.Forwards(command.Source{Name: filepath.Base(name), Text: text}), func(word string) bool {
 		return command.Script(word, nil) && (fileio.IsFile(filepath.Join(dir, word)) || fileio.IsFile(filepath.Join(dir, filepath.Dir(name), word)))
 	})
 }
 
-func mentions(path, text string) bool {
+func fileMayContain(path, text string) bool {
 	b, err := os.ReadFile(path)
 	return err != nil || strings.Contains(string(b), text)
 }
 
-// compiled returns the path of the binary that a command runs. It is empty if the command runs another program through
+// compiledProgramPath returns the path of the binary that a command runs. It is empty if the command runs another program through
 // a launcher or an interpreter, because the arguments are for that program.
-func compiled(dir string, items []string) string {
+func compiledProgramPath(dir string, items []string) string {
 	path := ""
 	for i, word := range items {
 		if word == "" || strings.HasPrefix(word, "-") || strings.Contains(word, "${") {
@@ -185,7 +185,7 @@ func compiled(dir string, items []string) string {
 		if !fileio.IsFile(file) {
 			file, _ = exec.LookPath(word)
 		}
-		begin := beginning(file)
+		begin := firstBytes(file)
 		switch {
 		case i == 0 && command.Binary(begin) && !command.Interpreter(word):
 			path = file
@@ -196,8 +196,8 @@ func compiled(dir string, items []string) string {
 	return path
 }
 
-// beginning returns the first bytes of a file; none of a file that cannot be read.
-func beginning(path string) []byte {
+// firstBytes returns the first bytes of a file; none of a file that cannot be read.
+func firstBytes(path string) []byte {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil
@@ -210,13 +210,13 @@ func beginning(path string) []byte {
 
 // texts returns the beginnings of the program's files, up to a kind of reach.
 func (p *Program) texts(upTo reach) (files []command.Source) {
-	const most = 16 << 20
+	const maxBytes = 16 << 20
 	for _, path := range p.paths(upTo) {
 		f, err := os.Open(path)
 		if err != nil {
 			continue
 		}
-		text, err := io.ReadAll(io.LimitReader(f, most))
+		text, err := io.ReadAll(io.LimitReader(f, maxBytes))
 		_ = f.Close() // opened for reading
 		name := filepath.Base(path)
 		if name == "__init__.py" {
@@ -230,12 +230,12 @@ func (p *Program) texts(upTo reach) (files []command.Source) {
 }
 
 // Sources returns the files of the program and of its modules.
-func (p *Program) Sources() []command.Source { return p.texts(called) }
+func (p *Program) Sources() []command.Source { return p.texts(reachCalled) }
 
 // Text returns the source of the program and of its modules.
 func (p *Program) Text() string {
 	var b strings.Builder
-	for _, f := range p.texts(called) {
+	for _, f := range p.texts(reachCalled) {
 		b.Write(f.Text)
 		b.WriteByte('\n')
 	}

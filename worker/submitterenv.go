@@ -44,11 +44,11 @@ func StandBy(root string, id sweeps.SweepID) (*os.File, error) {
 // HandsOver reports whether the agent can exit silently, because another process of the home stands by for the sweep: the agent's trials
 // keep running, and the agent of that process adopts them.
 func (a *Agent) HandsOver(id sweeps.SweepID) bool {
-	return a.launcher.current() != nil && fileio.Locked(environFile(a.home.root, id))
+	return a.launcher.currentKeeper() != nil && fileio.Locked(environFile(a.home.root, id))
 }
 
-// submitted returns the variables in which the environment of the submitting process differs from that of this one.
-func (at *attempt) submitted() []string {
+// submitterEnv returns the variables in which the environment of the submitting process differs from that of this one.
+func (at *attempt) submitterEnv() []string {
 	b, err := os.ReadFile(environFile(at.agent.home.root, at.start.Ref.Sweep))
 	if err != nil {
 		return nil // the sweep was submitted in another way

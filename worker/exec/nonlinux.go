@@ -9,36 +9,36 @@ import (
 	"time"
 )
 
-// This file says what swath does without on other systems than Linux, which tell less about processes and files.
+// This file has the fallbacks for systems other than Linux, which report less about processes and files.
 
 // oomCounter knows nothing where the kernel keeps no count.
 type oomCounter struct{}
 
 func newOOMCounter() oomCounter { return oomCounter{} }
 
-func (oomCounter) grown() bool { return false }
+func (oomCounter) hasGrown() bool { return false }
 
-// birth is not known: orphans are left alone.
-func birth(int) string { return "" }
+// processIdentity is not known: orphans are left alone.
+func processIdentity(int) string { return "" }
 
 // Place is not known: a directory and its copy are not told apart.
 func Place(string) string { return "" }
 
-// onlyZombies is not known: a group counts as alive as long as it exists.
-func onlyZombies(int) bool { return false }
+// hasOnlyZombies is not known: a group counts as alive as long as it exists.
+func hasOnlyZombies(int) bool { return false }
 
 // Families is not known.
 func Families([]int) (families map[int][]int, ok bool) { return nil, false }
 
-// killDescendants and clearStrays find nobody where environments cannot be read.
+// killDescendants and terminateEscapedProcesses find nobody where environments cannot be read.
 func killDescendants(string) bool { return false }
 
-func (p *Process) clearStrays(bool, time.Time) {}
+func (p *Process) terminateEscapedProcesses(bool, time.Time) {}
 
-// Reusable and unused: the system does not tell whether somebody can still write to a file.
+// Reusable and isEmptyAndClosed: the system does not tell whether somebody can still write to a file.
 func Reusable(string, string) bool { return false }
 
-func unused(string) bool { return false }
+func isEmptyAndClosed(string) bool { return false }
 
 // SetTimerSlack does nothing, because only Linux has a per-thread timer slack.
 func SetTimerSlack() {}

@@ -14,7 +14,7 @@ import (
 // startError explains why the system did not start a program that exists. It names a cause only
 // if it has found the cause.
 func startError(c Command, env []string, err error) error {
-	if err := missing(c.Dir); err != nil {
+	if err := checkWorkDir(c.Dir); err != nil {
 		return err
 	}
 	switch {
@@ -24,7 +24,7 @@ func startError(c Command, env []string, err error) error {
 		if why := interpreterFault(c.Path); why != "" {
 			return fmt.Errorf("%w: program %s: %s", ErrSpec, c.Path, why)
 		}
-	case errors.Is(err, syscall.EINVAL) && slices.ContainsFunc(slices.Concat([]string{c.Path, c.Dir}, c.Argv, env), zeroByte):
+	case errors.Is(err, syscall.EINVAL) && slices.ContainsFunc(slices.Concat([]string{c.Path, c.Dir}, c.Argv, env), hasNULByte):
 		return fmt.Errorf("%w: the command line or the environment of %s contains a NUL byte", ErrSpec, c.Path)
 	case errors.Is(err, syscall.E2BIG):
 		return fmt.Errorf("%w: the command line and the environment of %s are too long; hint: pass the parameters in a file, with ${args_json_file}", ErrSpec, c.Path)
@@ -34,16 +34,16 @@ func startError(c Command, env []string, err error) error {
 	return fmt.Errorf("%w: program %s: %w", ErrSpec, c.Path, err)
 }
 
-// missing returns an error if a working directory does not exist. It is called only after a start has
+// checkWorkDir returns an error if a working directory does not exist. It is called only after a start has
 // failed, as most directories exist.
-func missing(dir string) error {
+func checkWorkDir(dir string) error {
 	if st, err := os.Stat(dir); err != nil || !st.IsDir() {
 		return fmt.Errorf("%w: the working directory %s does not exist on this machine", ErrSpec, dir)
 	}
 	return nil
 }
 
-func zeroByte(s string) bool { return strings.IndexByte(s, 0) >= 0 }
+func hasNULByte(s string) bool { return strings.IndexByte(s, 0) >= 0 }
 
 // interpreterFault says what is wrong with a program's interpreter, which is the program of its #!
 // line, or the loader of a binary. A loader is missing if the binary was built for another

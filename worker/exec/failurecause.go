@@ -17,29 +17,29 @@ type cause struct {
 // an error on standard output does. Without any, the last line of standard error counts.
 func causeOf(stderr, stdout string) cause {
 	lines := messageLines(stderr)
-	if c, ok := refusedFirst(lines); ok {
+	if c, ok := leadingUsageError(lines); ok {
 		return c
 	}
-	if c, ok := explanation(lines); ok {
+	if c, ok := findFatalError(lines); ok {
 		return c
 	}
 	const recent = 100 // lines: a program may continue after an earlier error
 	printed := messageLines(stdout)
-	if c, ok := explanation(printed[max(0, len(printed)-recent):]); ok {
+	if c, ok := findFatalError(printed[max(0, len(printed)-recent):]); ok {
 		return c
 	}
 	if notice := messageLines(lastNotice(stderr)); len(notice) > 0 {
 		return cause{oneLine(notice[0]), strings.Join(notice, "\n")}
 	}
-	last := lastOwnLine(lines)
+	last := lastProgramLine(lines)
 	if last < 0 {
 		return cause{}
 	}
 	return cause{oneLine(lines[last]), strings.Join(lines[last:], "\n")}
 }
 
-// refusedFirst finds the refusal of an argument that a program begins with, above its whole usage. Whatever follows the usage says less.
-func refusedFirst(lines []string) (cause, bool) {
+// leadingUsageError finds the refusal of an argument that a program begins with, above its whole usage. Whatever follows the usage says less.
+func leadingUsageError(lines []string) (cause, bool) {
 	const first = 3
 	for i, line := range lines[:min(first, len(lines))] {
 		if Refuses(line) && slices.ContainsFunc(lines[i+1:], func(l string) bool { return strings.HasPrefix(strings.ToLower(strings.TrimSpace(l)), "usage") }) {
@@ -65,45 +65,45 @@ func lastNotice(text string) string {
 	return text[begin+len(rule):]
 }
 
-// explanation finds the error that ended a program. That is not always the last line: many programs
+// findFatalError finds the error that ended a program. That is not always the last line: many programs
 // print advice after an exception, launchers report that a child of theirs failed, and clean-up
 // fails as well. Errors that came earlier were handled by the program.
-func explanation(lines []string) (cause, bool) {
-	if i := goPanic(lines); i >= 0 {
+func findFatalError(lines []string) (cause, bool) {
+	if i := goPanicLine(lines); i >= 0 {
 		return cause{oneLine(lines[i]), lines[i]}, true
 	}
 	if c, ok := pythonException(lines); ok {
 		return c, true
 	}
-	return errorIn(lines)
+	return lastErrorIn(lines)
 }
 
-// errorIn finds the last error that is not part of a traceback.
-func errorIn(lines []string) (cause, bool) {
-	last := lastOwnLine(lines)
+// lastErrorIn finds the last error that is not part of a traceback.
+func lastErrorIn(lines []string) (cause, bool) {
+	last := lastProgramLine(lines)
 	for i := len(lines) - 1; i >= 0; i-- {
 		switch line := lines[i]; {
-		case childFailed().MatchString(line), measured().MatchString(line): // the child said why; a metric by the name of error
+		case childFailed().MatchString(line), errorMetric().MatchString(line): // the child said why; a metric by the name of error
 		case exception().MatchString(line):
-			return cause{whole(lines, i), strings.Join(lines[i:], "\n")}, true
+			return cause{lineWithContinuation(lines, i), strings.Join(lines[i:], "\n")}, true
 		case errorLine().MatchString(line):
-			return cause{whole(lines, i), strings.Join(lines[last:], "\n")}, true
+			return cause{lineWithContinuation(lines, i), strings.Join(lines[last:], "\n")}, true
 		}
 	}
 	for i := len(lines) - 1; i >= 0; i-- { // without the word error
 		if i > 0 && strings.EqualFold(lines[i], "usage:") { // what is wrong stands above it
 			i--
-			return cause{whole(lines, i), strings.Join(lines[i:], "\n")}, true
+			return cause{lineWithContinuation(lines, i), strings.Join(lines[i:], "\n")}, true
 		}
-		if complaint().MatchString(lines[i]) {
-			return cause{whole(lines, i), strings.Join(lines[i:], "\n")}, true
+		if rejectionLine().MatchString(lines[i]) {
+			return cause{lineWithContinuation(lines, i), strings.Join(lines[i:], "\n")}, true
 		}
 	}
 	return cause{}, false
 }
 
-// whole returns a line, joined with the next line if the text continues there.
-func whole(lines []string, i int) string {
+// lineWithContinuation returns a line, joined with the next line if the text continues there.
+func lineWithContinuation(lines []string, i int) string {
 	line := oneLine(lines[i])
 	if warned := slices.Index(lines, "In addition: Warning message:") + 1; strings.HasSuffix(line, "cannot open the connection") && warned > i && warned < len(lines) { // R says there which file it was
 		if strings.HasSuffix(strings.TrimSpace(lines[warned]), ":") && warned+1 < len(lines) {
@@ -117,9 +117,9 @@ func whole(lines []string, i int) string {
 	return line
 }
 
-// lastOwnLine returns the index of the last line that the program itself printed. If there is no such
+// lastProgramLine returns the index of the last line that the program itself printed. If there is no such
 // line it returns 0, and -1 without any lines.
-func lastOwnLine(lines []string) int {
+func lastProgramLine(lines []string) int {
 	for i, line := range slices.Backward(lines) {
 		if !afterError().MatchString(line) {
 			return i
@@ -133,8 +133,8 @@ func lastOwnLine(lines []string) int {
 var afterError = lazyregexp.New(`^(?:Aborted|Segmentation fault|Killed|Terminated|Stacktrace:|in expression starting at |` +
 	`Program terminated with |note: run with|Set the environment variable HYDRA_|wandb: |srun: |slurmstepd: |make: \*\*\* |\s+(?:at |what\(\): |@ |\[\d+\] ))`)
 
-// goPanic returns the index of the line with a Go program's panic; -1 for none.
-func goPanic(lines []string) int {
+// goPanicLine returns the index of the line with a Go program's panic; -1 for none.
+func goPanicLine(lines []string) int {
 	found := slices.IndexFunc(lines, func(line string) bool {
 		return strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")
 	})
@@ -149,47 +149,47 @@ var (
 	// errorLine matches the other lines by which shells, compilers and languages say what went wrong.
 	errorLine = lazyregexp.New(`(^|[\s:(])(?i:fatal |internal )?(?i:error|fatal) ?[:!]|^\s*(?i:error) (in|at|executing) |` +
 		`^Exception in thread |CUDA error|(?i:segmentation fault)|Assertion .*failed|: command not found$|: undefined reference to `)
-	measured = lazyregexp.New(`(?i:error) ?: *[-+.\d]+(?:e[-+]?\d+)?%? *(?:$|[,;|/)\]])`)
+	errorMetric = lazyregexp.New(`(?i:error) ?: *[-+.\d]+(?:e[-+]?\d+)?%? *(?:$|[,;|/)\]])`)
 	// childFailed matches lines which only say that another program failed.
 	childFailed = lazyregexp.New(`^(?:collect2: error: |ninja: |make(?:\[\d+\])?: \*\*\* |error: (?:command|subprocess))`)
-	// complaint matches lines by which programs refuse their arguments or files without the word error.
-	complaint = lazyregexp.New(`^(?:[\w./-]+: |In '\S+': )?(?i:unknown|unrecogni[sz]ed|invalid|illegal|bad|no such|could not|cannot|can't|unable to) .*\w|` +
+	// rejectionLine matches lines by which programs refuse their arguments or files without the word error.
+	rejectionLine = lazyregexp.New(`^(?:[\w./-]+: |In '\S+': )?(?i:unknown|unrecogni[sz]ed|invalid|illegal|bad|no such|could not|cannot|can't|unable to) .*\w|` +
 		`^(?i:usage): `)
 )
 
-var refusal = lazyregexp.New(`(?i)\b(?:unknown|unrecogni[sz]ed|invalid|illegal|unexpected|bad|no such) (?:extra )?(?:command[- ]line )?(?:arguments?|options?|flags?|parameters?)\b|` +
+var argumentError = lazyregexp.New(`(?i)\b(?:unknown|unrecogni[sz]ed|invalid|illegal|unexpected|bad|no such) (?:extra )?(?:command[- ]line )?(?:arguments?|options?|flags?|parameters?)\b|` +
 	`are not used by the \w*Parser|` +
 	`could not consume arg|option \S+ not recognized|Cannot find key: -|arguments are required|(?i:missing (?:argument|option) ')|exit code \d+: usage: |` +
 	`(?i)\b(?:(?:doesn't|does not) (?:allow|accept|take|expect)|takes no|must not have|ignored explicit) (?:an? |any )?(?:argument|value)|\bunexpected value '`)
 
 // Refuses reports whether a program says on a line that it refuses an argument.
-func Refuses(line string) bool { return refusal().MatchString(line) }
+func Refuses(line string) bool { return argumentError().MatchString(line) }
 
-// outOfMemory reports whether an error says that the machine or a GPU ran out of memory. killed says
+// isOutOfMemory reports whether an error says that the machine or a GPU ran out of memory. killed says
 // that the kernel's OOM killer killed a process while the attempt ran. Then an error that only says
 // that a child was killed counts, too.
-func outOfMemory(text string, killed bool) bool {
-	if noMemory().MatchString(text) && !noLimit().MatchString(text) {
+func isOutOfMemory(text string, killed bool) bool {
+	if memoryError().MatchString(text) && !otherLimitError().MatchString(text) {
 		return true
 	}
 	return killed && childKilled().MatchString(text)
 }
 
 // OfGPU reports whether the message of a trial that ran out of memory is about the memory of a GPU.
-func OfGPU(message string) bool { return ofDevice().MatchString(message) }
+func OfGPU(message string) bool { return gpuMemoryError().MatchString(message) }
 
 var (
-	// noMemory matches how the usual runtimes report that they ran out of memory: PyTorch, CUDA and
+	// memoryError matches how the usual runtimes report that they ran out of memory: PyTorch, CUDA and
 	// its libraries, ROCm, Python and NumPy, JAX, TensorFlow, C++, Rust, Go, Java, malloc, Slurm.
-	noMemory = lazyregexp.New(`(?i:\bout of (?:\w+ )?memory\b)|OutOfMemory|OUT_OF_MEMORY|OOM when allocating|RESOURCE_EXHAUSTED:|ResourceExhaustedError|` +
+	memoryError = lazyregexp.New(`(?i:\bout of (?:\w+ )?memory\b)|OutOfMemory|OUT_OF_MEMORY|OOM when allocating|RESOURCE_EXHAUSTED:|ResourceExhaustedError|` +
 		`Dst tensor is not initialized|NVML_SUCCESS == r .*CUDACachingAllocator|less than desired GPU memory|` +
 		`_ALLOC(?:ATION)?_FAILED|cudaErrorMemoryAllocation|(?m:^[\w.]*MemoryError\b)|std::bad_alloc|` +
 		`memory allocation of \d+ bytes failed|(?i:(?:cannot|can't|could not|unable to|failed to) allocate (?:\w+ )?memory)|not enough memory|` +
 		`DataLoader worker \(pid [^)]*\) is killed by signal: Killed|(?i:\boom.kill)`)
-	// ofDevice matches the errors among them that are about a GPU's memory.
-	ofDevice = lazyregexp.New(`(?i:\b(?:cuda|hip|gpu|cublas|cudnn))|\w+_ALLOC_FAILED|RESOURCE_EXHAUSTED|Dst tensor`)
-	// noLimit matches errors that sound similar but are about the limit of something else.
-	noLimit = lazyregexp.New(`out of shared memory|Shared memory size limit|message larger than max`)
+	// gpuMemoryError matches the errors among them that are about a GPU's memory.
+	gpuMemoryError = lazyregexp.New(`(?i:\b(?:cuda|hip|gpu|cublas|cudnn))|\w+_ALLOC_FAILED|RESOURCE_EXHAUSTED|Dst tensor`)
+	// otherLimitError matches errors that sound similar but are about the limit of something else.
+	otherLimitError = lazyregexp.New(`out of shared memory|Shared memory size limit|message larger than max`)
 	// childKilled matches how programs report that a child process of theirs was killed.
 	childKilled = lazyregexp.New(`DataLoader worker .* exited unexpectedly|SIGKILL|(?i:signal 9\b)|exit ?code:? -9\b|BrokenProcessPool|terminated abruptly`)
 )

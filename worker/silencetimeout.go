@@ -12,7 +12,7 @@ import (
 // too, because their metrics are added to the report.
 func (at *attempt) watchSilence() {
 	limit := at.task.Silence
-	if limit <= 0 || at.isSecondary() { // most programs print on the first machine only
+	if limit <= 0 || at.isSecondaryNode() { // most programs print on the first machine only
 		return
 	}
 	began := at.proc.Started()
@@ -21,7 +21,7 @@ func (at *attempt) watchSilence() {
 			select {
 			case <-at.proc.Done():
 				return
-			case <-at.agent.closing:
+			case <-at.agent.shutdownDone:
 				return
 			case <-time.After(wait):
 			}

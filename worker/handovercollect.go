@@ -20,14 +20,14 @@ func Handovers(root string) (dirs []string) {
 	return dirs
 }
 
-// Collect reports one of [Handovers] as the worker of its job, and runs no trials. cfg has the home and the connection. Collect removes
+// Collect reports one of [HandoverDirs] as the worker of its job, and runs no trials. cfg has the home and the connection. It removes
 // the directory, unless it has files of which the coordinator has no copy.
 func Collect(ctx context.Context, cfg Config, dir string) (err error) {
-	var o offer
+	var o jobOffer
 	if err := fileio.ReadJSON(filepath.Join(dir, offerFile), &o); err != nil {
 		return err
 	}
-	if cfg.handover, err = filepath.Abs(dir); err != nil {
+	if cfg.handoverDir, err = filepath.Abs(dir); err != nil {
 		return err
 	}
 	cfg.Name = o.Name
@@ -37,19 +37,19 @@ func Collect(ctx context.Context, cfg Config, dir string) (err error) {
 	cfg.GPUs = gpu.Set{Devices: o.GPUs}
 	cfg.OwnGPU = o.OwnGPU
 	cfg.SharedDir = o.SharedDir
-	cfg.WorkDir, cfg.IdleExit = cfg.handover, time.Second
+	cfg.WorkDir, cfg.IdleExit = cfg.handoverDir, time.Second
 	a, err := New(cfg)
 	if err != nil {
 		return err
 	}
-	if err := a.Run(ctx); err != nil || !empty(a.home.attempts()) || !empty(filepath.Join(dir, unsentDir)) {
+	if err := a.Run(ctx); err != nil || !hasNoEntries(a.home.attemptsDir()) || !hasNoEntries(filepath.Join(dir, unsentDir)) {
 		return err
 	}
 	return fileio.RemoveTree(dir)
 }
 
-// collects reports whether the agent belongs to [Collect].
-func (a *Agent) collects() bool { return a.cfg.handover != "" }
+// isCollectingHandover reports whether the agent belongs to [CollectHandover].
+func (a *Agent) isCollectingHandover() bool { return a.cfg.handoverDir != "" }
 
 // claimHandover locks a directory that a job has left. Any machine may take it, because none of its trials is running.
 func claimHandover(root, dir string) (*home, error) {

@@ -16,10 +16,10 @@ import (
 // the file is ahead of its announcement. The next attempt continues from the file, so it must inherit the metrics up to the file's step.
 // That step is unknown, so it inherits all metrics so far; if it repeats a step, the new value replaces the old one.
 
-// overwritten reports whether a named checkpoint, whose newest file was written at a time, was saved again after its announcement. The
+// wasOverwritten reports whether a named checkpoint, whose newest file was written at a time, was saved again after its announcement. The
 // announcement is no later than the report's last line, and no later than the worker's note of it.
-func (at *Attempt) overwritten(written time.Time) bool {
-	for _, file := range []string{exec.ReportFile(at.Dir), filepath.Join(at.Dir, announcedFile)} {
+func (at *Attempt) wasOverwritten(written time.Time) bool {
+	for _, file := range []string{exec.ReportFile(at.Dir), filepath.Join(at.Dir, announcementFile)} {
 		if st, err := os.Stat(file); err == nil && written.After(st.ModTime()) {
 			return true
 		}
@@ -27,8 +27,8 @@ func (at *Attempt) overwritten(written time.Time) bool {
 	return false
 }
 
-// linesUntilNow is linesUpTo for a checkpoint that was overwritten. It returns [bundle.ErrChanged] if a newer announcement has arrived.
-func (at *Attempt) linesUntilNow(a *announced) ([]byte, error) {
+// reportUntilNow is reportUpTo for a checkpoint that was overwritten. It returns [bundle.ErrChanged] if a newer announcement has arrived.
+func (at *Attempt) reportUntilNow(a *announcement) ([]byte, error) {
 	report, err := os.ReadFile(exec.ReportFile(at.Dir))
 	if err != nil {
 		return nil, err
@@ -57,6 +57,6 @@ func (at *Attempt) linesUntilNow(a *announced) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	now := exec.Moment{Report: end, PrintedBy: sizes[0], ErrorsBy: sizes[1], Step: unstepped}
-	return at.withPrinted(append(append(report[:end], announcement...), '\n'), now)
+	now := exec.Moment{Report: end, PrintedBy: sizes[0], ErrorsBy: sizes[1], Step: noStep}
+	return at.withPrintedMetrics(append(append(report[:end], announcement...), '\n'), now)
 }

@@ -10,15 +10,16 @@ import (
 )
 
 // legacyTasks builds tasks from the formats of earlier releases, whose coordinators send the sweep file with each Start, and
-// whose agents stored the file in their attempt records. The worker cannot parse sweep files itself, so it calls read.
+// whose agents stored the file in their attempt records. The worker cannot parse sweep files itself, so it calls readTask.
+// Compatibility: needed for releases up to 91d8aa0.
 type legacyTasks struct {
-	read func(*sweeps.Sweep) (*sweeps.Task, error) // Config.ReadTask
+	readTask func(*sweeps.Sweep) (*sweeps.Task, error) // Config.ReadTask
 
-	tasks memo.Cache[sweeps.SweepID, readTask]
+	tasks memo.Cache[sweeps.SweepID, parsedTask]
 }
 
-// readTask is what was made of a sweep file.
-type readTask struct {
+// parsedTask is what was made of a sweep file.
+type parsedTask struct {
 	source []byte
 	task   *sweeps.Task
 	err    error // why the file cannot be read; then the task has only what is not in the file
@@ -26,13 +27,13 @@ type readTask struct {
 
 // task returns the task of a sweep. The trials of a sweep share a file, until it is edited.
 func (l *legacyTasks) task(sw *sweeps.Sweep) (*sweeps.Task, error) {
-	if t, is := l.tasks.Get(sw.ID); is && bytes.Equal(t.source, sw.Source) {
+	if t, ok := l.tasks.Get(sw.ID); ok && bytes.Equal(t.source, sw.Source) {
 		return t.task, t.err
 	}
-	t := readTask{source: sw.Source, task: &sweeps.Task{Sweep: sw.Name, WorkDir: sw.WorkDir, Code: sw.Code}}
-	if l.read == nil {
+	t := parsedTask{source: sw.Source, task: &sweeps.Task{Sweep: sw.Name, WorkDir: sw.WorkDir, Code: sw.Code}}
+	if l.readTask == nil {
 		t.err = errors.New("the coordinator sent no task")
-	} else if task, err := l.read(sw); err != nil {
+	} else if task, err := l.readTask(sw); err != nil {
 		t.err = err
 	} else {
 		t.task = task
@@ -43,7 +44,7 @@ func (l *legacyTasks) task(sw *sweeps.Sweep) (*sweeps.Task, error) {
 
 // recordedTask returns the task of an attempt's record that has the sweep file instead.
 func (l *legacyTasks) recordedTask(record []byte, id sweeps.SweepID) (*sweeps.Task, error) {
-	var was struct {
+	var old struct {
 		SweepName string              `json:"sweep_name"`
 		File      string              `json:"file"`
 		WorkDir   string              `json:"work_dir"`
@@ -51,14 +52,14 @@ func (l *legacyTasks) recordedTask(record []byte, id sweeps.SweepID) (*sweeps.Ta
 		Needs     sweeps.Resources    `json:"needs"`
 		Rules     []sweeps.MetricRule `json:"rules"`
 	}
-	if err := json.Unmarshal(record, &was); err != nil {
+	if err := json.Unmarshal(record, &old); err != nil {
 		return nil, err
 	}
-	task, unread := l.task(&sweeps.Sweep{ID: id, Name: was.SweepName, Source: []byte(was.Source), File: was.File, WorkDir: was.WorkDir})
-	if was.Rules == nil && unread == nil {
+	task, taskErr := l.task(&sweeps.Sweep{ID: id, Name: old.SweepName, Source: []byte(old.Source), File: old.File, WorkDir: old.WorkDir})
+	if old.Rules == nil && taskErr == nil {
 		return task, nil
 	}
 	same := *task
-	same.Needs, same.Metrics = was.Needs, was.Rules // the output must be read by the same rules as before
+	same.Needs, same.Metrics = old.Needs, old.Rules // the output must be read by the same rules as before
 	return &same, nil
 }

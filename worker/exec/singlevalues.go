@@ -12,8 +12,8 @@ import (
 // value. A curve may also have had only one value so far. Its second value in the same attempt proves that, and brings the others back.
 // The report and the history keep all values, so that each attempt can decide again.
 
-// single describes a series that is recorded as one value, although several attempts have reported one.
-type single struct {
+// singleValue describes a series that is recorded as one value, although several attempts have reported one.
+type singleValue struct {
 	Earlier int            `json:"earlier"` // how many values precede Point in the history
 	Point   protocol.Point `json:"point"`   // the latest one, without its value
 	Bits    uint64         `json:"bits"`    // of the value, because JSON has no NaN
@@ -28,9 +28,9 @@ type origin struct {
 // source tells values apart whose order in the report is not that in which the script produced them.
 type source struct{ printed, logged bool }
 
-// fold returns the points to record for an attempt's first value of a metric, and whether they replace the series. earlier is the part
+// mergeFirstValue returns the points to record for an attempt's first value of a metric, and whether they replace the series. earlier is the part
 // of the inherited series that the value follows, and cut says that there was more.
-func (c *curves) fold(earlier []Placed, own Placed, cut bool) (points []Placed, replace bool) {
+func (c *curves) mergeFirstValue(earlier []Placed, own Placed, cut bool) (points []Placed, replace bool) {
 	_, wasSingle := c.Single[own.Metric]
 	delete(c.Single, own.Metric)
 	oneEach := len(earlier) > 0 && len(slices.CompactFunc(slices.Clone(earlier), inOneAttempt)) == len(earlier)
@@ -42,9 +42,9 @@ func (c *curves) fold(earlier []Placed, own Placed, cut bool) (points []Placed, 
 		return []Placed{own}, false
 	}
 	if c.Single == nil {
-		c.Single = map[string]single{}
+		c.Single = map[string]singleValue{}
 	}
-	withheld := single{len(earlier), own.Point, math.Float64bits(own.Value)}
+	withheld := singleValue{len(earlier), own.Point, math.Float64bits(own.Value)}
 	withheld.Point.Value = 0
 	c.Single[own.Metric] = withheld
 	last := earlier[len(earlier)-1]
@@ -52,21 +52,21 @@ func (c *curves) fold(earlier []Placed, own Placed, cut bool) (points []Placed, 
 	if startup && !cut && (wasSingle || len(earlier) == 1) && (last.line > c.Continued || last.Value == own.Value) {
 		return nil, false
 	}
-	if startup || own.stated.Step != float64(own.Step) { // the step only counts values
+	if startup || own.statedPlace.Step != float64(own.Step) { // the step only counts values
 		own.Step = earlier[0].Step
 	}
 	own.Rewound = false
 	return []Placed{own}, true
 }
 
-// unfold is fold for an attempt's later values.
-func (c *curves) unfold(own Placed) (points []Placed, replace bool) {
+// mergeLaterValue is mergeFirstValue for an attempt's later values.
+func (c *curves) mergeLaterValue(own Placed) (points []Placed, replace bool) {
 	first, is := c.Single[own.Metric]
 	if delete(c.Single, own.Metric); !is || own.Anew {
 		return []Placed{own}, own.Anew
 	}
 	first.Point.Value = math.Float64frombits(first.Bits)
-	earlier := c.inherited()[own.Metric]
+	earlier := c.inheritedCurves()[own.Metric]
 	return append(slices.Clip(earlier[:min(first.Earlier, len(earlier))]), Placed{Point: first.Point}, own), true
 }
 
@@ -82,21 +82,21 @@ func (c *curves) isStartupValue(earlier []Placed, own Placed) bool {
 		return true
 	}
 	first := earlier[0]
-	for metric, curve := range c.inherited() {
+	for metric, curve := range c.inheritedCurves() {
 		if metric == own.Metric || len(curve) == 0 {
 			continue
 		}
 		begin, end := curve[0], curve[len(curve)-1]
-		if first.stated == protocol.Nowhere && own.stated == protocol.Nowhere {
+		if first.statedPlace == protocol.Nowhere && own.statedPlace == protocol.Nowhere {
 			ordered, isCurve := first.source == begin.source, len(curve) > 1 && inOneAttempt(begin, curve[1])
-			precedesCurve := ordered && first.line < begin.line && (isCurve || begin.stated != protocol.Nowhere)
+			precedesCurve := ordered && first.line < begin.line && (isCurve || begin.statedPlace != protocol.Nowhere)
 			if precedesCurve || (!ordered && isCurve) {
 				return true
 			}
 			continue
 		}
-		before, known := first.stated.Compare(begin.stated)
-		if ahead, _ := own.stated.Compare(end.stated); known && before < 0 && ahead <= 0 {
+		before, known := first.statedPlace.Compare(begin.statedPlace)
+		if ahead, _ := own.statedPlace.Compare(end.statedPlace); known && before < 0 && ahead <= 0 {
 			return true
 		}
 	}
@@ -117,8 +117,8 @@ func isNextEpoch(earlier []Placed, p Placed) bool {
 
 // epoch returns the epoch that the script stated, or else the step; -1 for neither.
 func (p Placed) epoch() float64 {
-	if p.stated.Epoch >= 0 {
-		return p.stated.Epoch
+	if p.statedPlace.Epoch >= 0 {
+		return p.statedPlace.Epoch
 	}
-	return p.stated.Step
+	return p.statedPlace.Step
 }

@@ -57,7 +57,7 @@ func (h Inheritance) AddTo(report []byte) ([]byte, error) {
 func (f *Follower) Printed(before Moment) (Inheritance, error) {
 	var points []Placed
 	t, err := f.Tail(Position{})
-	if err != nil || before.PrintedBy+before.ErrorsBy == 0 || t.printed[0].Idle() {
+	if err != nil || before.PrintedBy+before.ErrorsBy == 0 || t.streams[0].Idle() {
 		return Inheritance{}, err
 	}
 	defer func() { _ = t.Close() }() // opened for reading
@@ -70,20 +70,20 @@ func (f *Follower) Printed(before Moment) (Inheritance, error) {
 		if err != nil {
 			return Inheritance{}, err
 		}
-		t.register(rec)
+		t.applyRecord(rec)
 	}
 	keptLast := map[string]bool{} // whether points has the metric's last point
 	err = t.eachPrinted(before, func(p Placed, sure bool) {
 		if p.Anew {
 			points = slices.DeleteFunc(points, func(earlier Placed) bool { return earlier.Metric == p.Metric })
 		}
-		t.join(&p) // for the step; the next attempt repeats the cut when it reads the report
+		t.joinInheritedCurve(&p) // for the step; the next attempt repeats the cut when it reads the report
 		keptLast[p.Metric] = sure || p.Step <= before.Step
 		if keptLast[p.Metric] {
 			points = append(points, p)
 		}
 	})
-	memory, closed := scrape.Remember(t.printed, f.rules, before.Finished)
+	memory, closed := scrape.Remember(t.streams, f.rules, before.Finished)
 	for _, metric := range closed {
 		if keptLast[metric] {
 			points = withoutLast(points, metric)
@@ -105,20 +105,20 @@ func withoutLast(points []Placed, metric string) []Placed {
 // eachPrinted visits the points that may have been printed before a moment. sure says that a point certainly was.
 func (t *Tail) eachPrinted(before Moment, visit func(p Placed, sure bool)) error {
 	for i, offsets := range [][2]int64{{before.PrintedBefore, before.PrintedBy}, {before.ErrorsBefore, before.ErrorsBy}} {
-		if t.printed[i].StopAfter(offsets[1]); before.Finished {
-			t.printed[i].Finish()
+		if t.streams[i].StopAfter(offsets[1]); before.Finished {
+			t.streams[i].Finish()
 		}
 		for {
-			line, err := t.printed[i].Next()
+			line, err := t.streams[i].Next()
 			if errors.Is(err, io.EOF) {
 				break
 			}
 			if err != nil {
 				return err
 			}
-			at := t.printed[i].Position().Offset
+			at := t.streams[i].Position().Offset
 			for _, p := range line {
-				visit(t.place(i, p), at <= offsets[0])
+				visit(t.placePoint(i, p), at <= offsets[0])
 			}
 		}
 	}
@@ -147,7 +147,7 @@ func (f *Follower) CurveAt(metric string, then Moment, written time.Time) ([]Pla
 				return p.Step != then.Step && (!rec.Logged || p.Time.IsZero() || p.Time.After(written))
 			})
 		}
-		t.register(rec)
+		t.applyRecord(rec)
 	}
 	err = t.eachPrinted(then, func(p Placed, sure bool) {
 		if p.Metric == metric && (sure || p.Step <= then.Step) {
@@ -158,7 +158,7 @@ func (f *Follower) CurveAt(metric string, then Moment, written time.Time) ([]Pla
 }
 
 // ReadOutput reads the metrics from the printed output of an attempt. doubts has the
-// result of [Ambiguity] for the metrics that have one.
+// result of [AmbiguityHint] for the metrics that have one.
 func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, forms map[string]sweeps.PrintedForm, doubts map[string]sweeps.Hint, err error) {
 	found, sources, err := scrape.ReadAll(scanRules(rules), stdout, stderr)
 	lastStep := map[string]int64{}
@@ -179,7 +179,7 @@ func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []s
 
 // Ambiguity returns a warning if the name of a metric matches several values of a table, a document or a run of records.
 func Ambiguity(metric string, source scrape.Source) sweeps.Hint {
-	const most = 10
+	const maxNames = 10
 	names := source.Names(metric)
 	if len(names) < 2 {
 		return sweeps.Hint{}
@@ -187,8 +187,8 @@ func Ambiguity(metric string, source scrape.Source) sweeps.Hint {
 	for i, name := range names {
 		names[i] = sweeps.Quoted(name)
 	}
-	if len(names) > most {
-		names = append(names[:most], "…")
+	if len(names) > maxNames {
+		names = append(names[:maxNames], "…")
 	}
 	return sweeps.Hintf(sweeps.WarnDoubt, "the metric %q matches several values in the output, and %s is recorded; hint: in the sweep file, use a full name: %s; hint: %s",
 		metric, names[0], strings.Join(names, ", "), sweeps.ReportRemedy(metric))
@@ -254,7 +254,7 @@ func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader,
 
 // Unlisted returns the metrics that the attempt in a directory printed and that no rule reads, without its parameters.
 func Unlisted(attemptDir string, rules []sweeps.MetricRule, params sweeps.Params, read Position) (names []string) {
-	const most = 8 << 20
+	const maxBytes = 8 << 20
 	files := map[string]*os.File{}
 	for _, name := range []Stream{Stdout, Stderr} {
 		f, err := os.Open(logFile(attemptDir, name))
@@ -264,7 +264,7 @@ func Unlisted(attemptDir string, rules []sweeps.MetricRule, params sweeps.Params
 		defer func() { _ = f.Close() }() // opened for reading
 		files[string(name)] = f
 	}
-	curves, err := SurveyOutput(rules, func(stream string) io.Reader { return io.NewSectionReader(files[stream], 0, most) }, 0, nil)
+	curves, err := SurveyOutput(rules, func(stream string) io.Reader { return io.NewSectionReader(files[stream], 0, maxBytes) }, 0, nil)
 	if err != nil {
 		return nil // the metrics with a rule were read
 	}

@@ -20,11 +20,11 @@ import (
 // may have to wait for one.
 func (at *attempt) prepare() (exec.Command, error) {
 	a := at.agent
-	if at.unread != nil {
-		return exec.Command{}, fmt.Errorf("%w: worker %s cannot read the sweep file, perhaps because the worker is older than the coordinator: %w", exec.ErrSpec, a.cfg.Name, at.unread)
+	if at.taskErr != nil {
+		return exec.Command{}, fmt.Errorf("%w: worker %s cannot read the sweep file, perhaps because the worker is older than the coordinator: %w", exec.ErrSpec, a.cfg.Name, at.taskErr)
 	}
-	at.pooled = a.dirPool.take(at.dir)
-	made := at.pooled != nil
+	at.pooledDir = a.dirPool.take(at.dir)
+	made := at.pooledDir != nil
 	if !made {
 		// Files in the directory cannot be of this attempt, as an attempt that is held is not
 		// begun again.
@@ -38,14 +38,14 @@ func (at *attempt) prepare() (exec.Command, error) {
 	if err := at.claimCheckpointDir(); err != nil {
 		return exec.Command{}, fmt.Errorf("make the checkpoint directory: %w", err)
 	}
-	if err := keepReplaced(a.home.root, at.task.Sweep, at.start.Ref, at.start.Replaced); err != nil {
+	if err := archiveReplacedArtifacts(a.home.root, at.task.Sweep, at.start.Ref, at.start.Replaced); err != nil {
 		return exec.Command{}, fmt.Errorf("keep the artifacts of the replaced result: %w", err)
 	}
 	if err := at.prepareProgram(); err != nil {
 		return exec.Command{}, err
 	}
-	cmd, given, err := at.build(made, command.NoCheckpoint)
-	at.given = given
+	cmd, given, err := at.buildCommand(made, command.NoCheckpoint)
+	at.givenParams = given
 	return cmd, err
 }
 
@@ -55,12 +55,12 @@ func (at *attempt) withCheckpoint(cmd exec.Command, moved bool) (exec.Command, e
 	if !moved && !command.Resumes(at.task, at.start.Params) {
 		return cmd, nil
 	}
-	resumed, _, err := at.build(cmd.Made, at.findCheckpoint())
+	resumed, _, err := at.buildCommand(cmd.Made, at.resumeMacroLookup())
 	return resumed, err
 }
 
-// build writes the attempt's parameter files, and returns its command and the parameters that the command passes. find is the lookup for ${resume}.
-func (at *attempt) build(made bool, find func(pattern string) string) (exec.Command, sweeps.Params, error) {
+// buildCommand writes the attempt's parameter files, and returns its command and the parameters that the command passes. find is the lookup for ${resume}.
+func (at *attempt) buildCommand(made bool, find func(pattern string) string) (exec.Command, sweeps.Params, error) {
 	a := at.agent
 	m := at.start
 	program := at.program
@@ -72,21 +72,21 @@ func (at *attempt) build(made bool, find func(pattern string) string) (exec.Comm
 		CheckpointDir: at.uploads.CheckpointDir,
 		Made:          made,
 		DataDir:       a.cfg.DataDir,
-		Params:        at.inFiles(given),
+		Params:        at.paramsForFiles(given),
 		Sweep:         task.Sweep,
 		Trial:         m.TrialID,
 		Index:         m.Ref.Index,
 		Attempt:       m.Ref.Attempt,
-		CPUs:          cpus(task.Needs, m.GPUs, a.cfg),
+		CPUs:          allowedCPUs(task.Needs, m.GPUs, a.cfg),
 		Rules:         task.Metrics,
 		Warm:          task.Warm,
 		Grace:         at.uploads.Grace,
 		Timeout:       cmp.Or(m.Timeout, task.Timeout),
 		Finishes:      m.Finishes,
 	}
-	names := at.names()
+	names := at.macroValues()
 	values.Names, values.LookupEnv = names, at.lookupEnv
-	err := at.deliver(task, given, &run, values)
+	err := at.editConfigFiles(task, given, &run, values)
 	if err != nil {
 		return exec.Command{}, nil, err
 	}
@@ -134,14 +134,14 @@ func (at *attempt) wandbEnv(added []string) []string {
 func (at *attempt) wandbTrial(dir string) wandb.Trial {
 	return wandb.Trial{
 		Key: at.key() + at.secret, Sweep: string(at.start.Ref.Sweep), Config: exec.ConfigFile(dir),
-		Dir: exec.ArtifactDir(dir), Report: exec.ReportFile(dir), Params: at.params(),
-		Earlier: func() string { return keptArtifacts(at.agent.home.root, at.task.Sweep, at.start.Ref) },
+		Dir: exec.ArtifactDir(dir), Report: exec.ReportFile(dir), Params: at.wandbParams(),
+		Earlier: func() string { return keptArtifactsDir(at.agent.home.root, at.task.Sweep, at.start.Ref) },
 	}
 }
 
-// names returns the values of the name macros in the attempt's command. The slot's number is
+// macroValues returns the values of the name macros in the attempt's command. The slot's number is
 // known only when the attempt is started, so a placeholder stands for it.
-func (at *attempt) names() command.Names {
+func (at *attempt) macroValues() command.Names {
 	names := command.NamesOf(at.start.TrialID, at.start.Ref.Index, at.task.Sweep)
 	names["slot"] = exec.SlotMark
 	if dir, err := filepath.Abs(at.dir); err == nil { // the program has another working directory
@@ -150,8 +150,8 @@ func (at *attempt) names() command.Names {
 	return names
 }
 
-// deliver sets parameters in copies of the program's config files, which are artifacts of the trial.
-func (at *attempt) deliver(task *sweeps.Task, given sweeps.Params, run *exec.Spec, values command.Values) (err error) {
+// editConfigFiles sets parameters in copies of the program's config files, which are artifacts of the trial.
+func (at *attempt) editConfigFiles(task *sweeps.Task, given sweeps.Params, run *exec.Spec, values command.Values) (err error) {
 	if at.delivery, err = code.Deliver(run.Dir, task, task.Code.Config, values, given, run.Params); err != nil {
 		return fmt.Errorf("%w: %w", exec.ErrSpec, err)
 	}
@@ -163,6 +163,7 @@ func (at *attempt) deliver(task *sweeps.Task, given sweeps.Params, run *exec.Spe
 	for _, f := range at.delivery.Files {
 		run.Settings[f.Artifact] = f.Text
 	}
+	// Compatibility: needed for releases up to 59b84696.
 	if task.Code.Config == sweeps.ConfigDefault && at.delivery.Copied() != "" && code.WrongDefault(run.Dir, task, given) != "" {
 		at.program.warn(sweeps.WarnWrongConfig, "an older version of swath started this sweep, so it trains with %s instead of the config file in its command; "+
 			"hint: upgrade the coordinator, and run the sweep file again, which starts a new sweep", at.delivery.Copied())
@@ -180,25 +181,25 @@ func copyNotebook(task *sweeps.Task, given sweeps.Params, run *exec.Spec, values
 		return given, nil
 	}
 	run.Settings[name], values.Notebook = text, name
-	return only(given, rest), nil
+	return intersectParams(given, rest), nil
 }
 
-// only returns the parameters whose names others have.
-func only(params, others sweeps.Params) sweeps.Params {
+// intersectParams returns the parameters whose names others have.
+func intersectParams(params, others sweeps.Params) sweeps.Params {
 	params = maps.Clone(params)
 	maps.DeleteFunc(params, func(name string, _ any) bool { _, remains := others[name]; return !remains })
 	return params
 }
 
-// params returns the parameters as W&B's client gets them. It omits ${resume}, which is no part of the configuration.
-func (at *attempt) params() sweeps.Params {
+// wandbParams returns the parameters as W&B's client gets them. It omits ${resume}, which is no part of the configuration.
+func (at *attempt) wandbParams() sweeps.Params {
 	_, p := command.Values{}.Resume(at.task, at.start.Params, command.NoCheckpoint)
-	return at.inFiles(p)
+	return at.paramsForFiles(p)
 }
 
-// inFiles returns parameters as files hold them. A file is written before the slot's number is known.
-func (at *attempt) inFiles(p sweeps.Params) sweeps.Params {
-	names := at.names()
+// paramsForFiles returns parameters as files hold them. A file is written before the slot's number is known.
+func (at *attempt) paramsForFiles(p sweeps.Params) sweeps.Params {
+	names := at.macroValues()
 	delete(names, "slot")
 	return names.Params(p)
 }
@@ -223,10 +224,10 @@ func (at *attempt) argv(task *sweeps.Task, values command.Values, p sweeps.Param
 	return argv, nil
 }
 
-// cpus returns how many cores a trial may use: as many as it asked for, or else its share of the
+// allowedCPUs returns how many cores a trial may use: as many as it asked for, or else its share of the
 // slots or of the GPUs, whichever is larger. If each trial has several GPUs, fewer trials run than
 // there are slots.
-func cpus(need sweeps.Resources, gpus []sweeps.GPUShare, cfg Config) int {
+func allowedCPUs(need sweeps.Resources, gpus []sweeps.GPUShare, cfg Config) int {
 	n := need.CPUs
 	if n <= 0 {
 		share := 1 / float64(cfg.Slots)

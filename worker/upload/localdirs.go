@@ -61,10 +61,10 @@ type localDir struct {
 	Digest string       `json:"digest,omitempty"` // of a cached checkpoint
 	Reason string       `json:"reason,omitempty"` // why the upload failed
 
-	path    string
-	lines   []byte    // the checkpoint's report, until it is on disk
-	unsaved bool      // the files beside the directory could not be written
-	retry   *snapshot // remembers the digest between uploads
+	path          string
+	report        []byte    // the checkpoint's report, until it is on disk
+	unsaved       bool      // the files beside the directory could not be written
+	retrySnapshot *snapshot // remembers the digest between uploads
 }
 
 func (u *Uploader) unsentDir() string { return filepath.Join(u.Dir, unsentName) }
@@ -81,7 +81,7 @@ func (u *Uploader) load() error {
 			return err
 		}
 	}
-	u.unsent, u.cached = readLocalDirs(u.unsentDir()), readLocalDirs(u.cachedDir())
+	u.unsentDirs, u.cachedDirs = readLocalDirs(u.unsentDir()), readLocalDirs(u.cachedDir())
 	for _, parent := range []string{u.unsentDir(), u.cachedDir()} {
 		entries, _ := os.ReadDir(parent) // it was just created
 		for _, e := range entries {
@@ -140,11 +140,11 @@ func eachFile(dir string, do func(path string, info fs.FileInfo)) {
 
 // save writes the files that describe the directory. The record comes last, because it vouches for the report.
 func (d *localDir) save() (err error) {
-	if d.lines != nil {
-		err = fileio.ReplaceDurably(d.path+reportSuffix, d.lines)
+	if d.report != nil {
+		err = fileio.ReplaceDurably(d.path+reportSuffix, d.report)
 	}
 	if err == nil {
-		d.lines = nil
+		d.report = nil
 		var record []byte
 		if record, err = json.Marshal(d); err == nil {
 			err = fileio.ReplaceDurably(d.path+recordSuffix, record)
@@ -168,15 +168,15 @@ func (d *localDir) snapshot() (s *snapshot, err error) {
 	}
 	if d.Packed != nil {
 		s.file = d.path + packedSuffix
-		return s, s.identify(*d.Packed, nil)
+		return s, s.setDigest(*d.Packed, nil)
 	}
-	s.lines = d.lines
-	if s.lines == nil {
-		if s.lines, err = os.ReadFile(d.path + reportSuffix); err != nil {
+	s.report = d.report
+	if s.report == nil {
+		if s.report, err = os.ReadFile(d.path + reportSuffix); err != nil {
 			return nil, err
 		}
 	}
-	if s.bundle, err = bundle.Open(d.path, d.Name, s.lines, nil); err != nil {
+	if s.bundle, err = bundle.Open(d.path, d.Name, s.report, nil); err != nil {
 		return nil, err
 	}
 	s.ckpt.Size, s.ckpt.Links = s.bundle.Size(), s.bundle.HasLinks()
@@ -216,7 +216,7 @@ func (u *Uploader) keepUnsent(d *localDir, from string, last *snapshot) error {
 			d.Packed, d.Complete = nil, false
 		}
 	}
-	if err := u.moveInto(&u.unsent, d, from); err != nil {
+	if err := u.moveInto(&u.unsentDirs, d, from); err != nil {
 		return err
 	}
 	u.Log.Info("the coordinator does not have the files of an attempt, so they stay on this worker", "dir", d.path, "complete", d.Complete)
@@ -228,17 +228,17 @@ func (u *Uploader) keepUnsent(d *localDir, from string, last *snapshot) error {
 func (u *Uploader) moveAside(path string) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	i := slices.IndexFunc(u.unsent, func(d *localDir) bool { return d.path == path })
+	i := slices.IndexFunc(u.unsentDirs, func(d *localDir) bool { return d.path == path })
 	if i < 0 {
 		return fmt.Errorf("%s: %w", path, fs.ErrExist)
 	}
-	old := u.unsent[i]
+	old := u.unsentDirs[i]
 	aside := &localDir{Ref: old.Ref, Trial: old.Trial, Size: old.Size, Kept: old.Kept, Step: old.Step, unsaved: true}
 	aside.path = filepath.Join(u.unsentDir(), strconv.FormatInt(time.Now().UnixNano(), 36)+"."+filepath.Base(path))
 	if err := os.Rename(path, aside.path); err != nil {
 		return err
 	}
-	u.unsent[i] = aside
+	u.unsentDirs[i] = aside
 	return old.remove()
 }
 
@@ -269,24 +269,24 @@ func ParseAttemptName(name string) (ref sweeps.AttemptRef, ok bool) {
 
 // keepCached moves a checkpoint directory to the cache, where it replaces the trial's other one.
 func (u *Uploader) keepCached(d *localDir, from string) error {
-	u.uncache(func(old *localDir, rank int) bool { return old.Ref.TrialKey == d.Ref.TrialKey || rank+1 >= u.CacheSize })
+	u.evictCached(func(old *localDir, rank int) bool { return old.Ref.TrialKey == d.Ref.TrialKey || rank+1 >= u.CacheSize })
 	d.path = filepath.Join(u.cachedDir(), dirName(d.Ref))
-	return u.moveInto(&u.cached, d, from)
+	return u.moveInto(&u.cachedDirs, d, from)
 }
 
-// uncache removes directories from the cache, and reports whether there were any. rank is 0 for the newest.
-func (u *Uploader) uncache(which func(d *localDir, rank int) bool) bool {
+// evictCached removes directories from the cache, and reports whether there were any. rank is 0 for the newest.
+func (u *Uploader) evictCached(which func(d *localDir, rank int) bool) bool {
 	var kept, removed []*localDir
 	u.mu.Lock()
-	slices.SortFunc(u.cached, func(a, b *localDir) int { return b.Kept.Compare(a.Kept) })
-	for _, d := range u.cached {
+	slices.SortFunc(u.cachedDirs, func(a, b *localDir) int { return b.Kept.Compare(a.Kept) })
+	for _, d := range u.cachedDirs {
 		if which(d, len(kept)) {
 			removed = append(removed, d)
 		} else {
 			kept = append(kept, d)
 		}
 	}
-	u.cached = kept
+	u.cachedDirs = kept
 	u.mu.Unlock()
 	for _, d := range removed {
 		if err := d.remove(); err != nil {
@@ -297,10 +297,10 @@ func (u *Uploader) uncache(which func(d *localDir, rank int) bool) bool {
 }
 
 // EmptyCache frees the disk space of the cache, and reports whether there was any to free.
-func (u *Uploader) EmptyCache() bool { return u.uncache(func(*localDir, int) bool { return true }) }
+func (u *Uploader) EmptyCache() bool { return u.evictCached(func(*localDir, int) bool { return true }) }
 
-// siblingDirs returns the directories of all agents that share a home.
-func siblingDirs(home string) (dirs []string) {
+// agentDirs returns the directories of all agents that share a home.
+func agentDirs(home string) (dirs []string) {
 	parent := filepath.Join(home, "worker")
 	entries, _ := os.ReadDir(parent) // a home without workers has none
 	for _, e := range entries {
@@ -311,7 +311,7 @@ func siblingDirs(home string) (dirs []string) {
 
 // RemoveCheckpoints deletes the unsent and cached checkpoints of a sweep, of all agents of a home. It is for a user's command.
 func RemoveCheckpoints(home string, id sweeps.SweepID) (err error) {
-	for _, dir := range siblingDirs(home) {
+	for _, dir := range agentDirs(home) {
 		for _, d := range slices.Concat(readLocalDirs(filepath.Join(dir, unsentName)), readLocalDirs(filepath.Join(dir, cachedName))) {
 			if d.Ref.Sweep == id {
 				err = errors.Join(err, d.remove())

@@ -32,28 +32,28 @@ type SharedTransfer interface {
 // listEvery is how often the directory is listed unasked. Listings are expensive on cluster file systems.
 const listEvery = 10 * time.Minute
 
-// sharing is the uploader's state of shared storage.
-type sharing struct {
-	due       chan struct{} // nudged when a report is due
-	reporting sync.Mutex    // held during a report
+// sharedState is the uploader's state of shared storage.
+type sharedState struct {
+	reportDue chan struct{} // signaled when a report is due
+	reportMu  sync.Mutex    // held during a report
 
-	mu       sync.Mutex
-	answered bool                  // a coordinator has said whether and where to share
-	dir      string                // empty if checkpoints are not shared
-	own      sharedstore.Namespace // the coordinator's
-	failure  error                 // of the last write; nil if it succeeded
-	need     int64                 // the size of the last checkpoint that did not fit
-	reported sharedstore.Report    // without the listing
+	mu          sync.Mutex
+	answered    bool                  // a coordinator has said whether and where to share
+	dir         string                // empty if checkpoints are not shared
+	namespace   sharedstore.Namespace // the coordinator's
+	failure     error                 // of the last write; nil if it succeeded
+	neededBytes int64                 // the size of the last checkpoint that did not fit
+	lastReport  sharedstore.Report    // without the listing
 }
 
-func (s *sharing) place() (dir string, own sharedstore.Namespace, answered bool) {
+func (s *sharedState) location() (dir string, own sharedstore.Namespace, answered bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.dir, s.own, s.answered
+	return s.dir, s.namespace, s.answered
 }
 
 // RequestSharedReport makes the uploader report the shared directory soon.
-func (u *Uploader) RequestSharedReport() { nudge(u.sharing.due) }
+func (u *Uploader) RequestSharedReport() { wake(u.sharedState.reportDue) }
 
 // manageShared reports the shared directory when it is asked to and when its state changes, until ctx is done.
 func (u *Uploader) manageShared(ctx context.Context) {
@@ -68,41 +68,41 @@ func (u *Uploader) manageShared(ctx context.Context) {
 			select {
 			case <-ctx.Done():
 				return
-			case <-u.sharing.due:
+			case <-u.sharedState.reportDue:
 				due = true
 			case <-tick.C:
-				dir, _, _ := u.sharing.place()
+				dir, _, _ := u.sharedState.location()
 				due = failed
 				if !due && dir != "" {
 					due = time.Since(last) > listEvery || u.sharedChanged()
 				}
 			}
 		}
-		failed = u.collectShared(ctx) != nil
+		failed = u.collectSharedGarbage(ctx) != nil
 	}
 }
 
-// collectShared reports the shared directory, and deletes its garbage.
-func (u *Uploader) collectShared(ctx context.Context) error {
+// collectSharedGarbage reports the shared directory, and deletes its garbage.
+func (u *Uploader) collectSharedGarbage(ctx context.Context) error {
 	store, orders, err := u.reportShared(ctx)
 	if store == nil || err != nil {
 		return err
 	}
 	store.RemoveLeftovers(orders.Namespace, string(u.Worker))
 	if err := store.Remove(orders.Namespace, orders.Garbage); err != nil {
-		u.noteShared(fmt.Errorf("old checkpoints cannot be deleted: %w", err), 0)
+		u.recordSharedWrite(fmt.Errorf("old checkpoints cannot be deleted: %w", err), 0)
 	}
 	return nil
 }
 
-// probe looks at the shared directory, without listing it. The store is nil if there is none.
-func (u *Uploader) probe(mayCreate bool) (*sharedstore.Store, sharedstore.Report) {
-	s := &u.sharing
+// probeSharedDir looks at the shared directory, without listing it. The store is nil if there is none.
+func (u *Uploader) probeSharedDir(mayCreate bool) (*sharedstore.Store, sharedstore.Report) {
+	s := &u.sharedState
 	s.mu.Lock()
 	r := sharedstore.Report{Dir: s.dir}
-	own := s.own
+	own := s.namespace
 	failure := s.failure
-	need := s.need
+	need := s.neededBytes
 	s.mu.Unlock()
 	if r.Dir == "" {
 		return nil, r
@@ -129,23 +129,23 @@ func sameState(a, b sharedstore.Report) bool {
 }
 
 func (u *Uploader) sharedChanged() bool {
-	_, now := u.probe(false)
-	u.sharing.mu.Lock()
-	defer u.sharing.mu.Unlock()
-	return !sameState(now, u.sharing.reported)
+	_, now := u.probeSharedDir(false)
+	u.sharedState.mu.Lock()
+	defer u.sharedState.mu.Unlock()
+	return !sameState(now, u.sharedState.lastReport)
 }
 
 // reportShared reports the shared directory. It repeats that if the answer changes the worker's view, as the first answer does.
 func (u *Uploader) reportShared(ctx context.Context) (store *sharedstore.Store, orders sharedstore.Orders, err error) {
-	s := &u.sharing
-	s.reporting.Lock()
-	defer s.reporting.Unlock()
+	s := &u.sharedState
+	s.reportMu.Lock()
+	defer s.reportMu.Unlock()
 	for again := true; again; {
 		created := orders.MayCreate
 		var r sharedstore.Report
-		store, r = u.probe(created)
+		store, r = u.probeSharedDir(created)
 		if store != nil {
-			_, own, _ := s.place()
+			_, own, _ := s.location()
 			if files, err := store.List(own); err == nil {
 				r.Listed, r.Files = own, files
 			}
@@ -153,76 +153,77 @@ func (u *Uploader) reportShared(ctx context.Context) (store *sharedstore.Store, 
 		call, cancel := context.WithTimeout(ctx, reportTimeout) // a hanging mount must leave time to report it
 		orders, err = u.Shared.ReportShared(call, u.Worker, r)
 		cancel()
-		old := errors.Is(err, errors.ErrUnsupported)
-		if err != nil && !old {
+		// Compatibility: needed for releases up to 1d76eb96.
+		unsupported := errors.Is(err, errors.ErrUnsupported)
+		if err != nil && !unsupported {
 			return nil, orders, err
 		}
 		s.mu.Lock()
 		dir := cmp.Or(u.SharedDir, orders.Dir)
 		switch {
-		case old && dir != "" && (!s.answered || s.dir != ""):
+		case unsupported && dir != "" && (!s.answered || s.dir != ""):
 			u.Log.Warn("the coordinator is too old for --shared-checkpoints, so checkpoints are uploaded to it; hint: upgrade the coordinator")
-		case r.Problem != s.reported.Problem && r.Problem != "" && !r.Unmarked:
+		case r.Problem != s.lastReport.Problem && r.Problem != "" && !r.Unmarked:
 			u.Log.Warn("cannot use the shared checkpoint directory, so checkpoints pass through the coordinator", "dir", r.Dir, "reason", r.Problem)
 		}
-		if old {
+		if unsupported {
 			dir, store = "", nil
 		}
 		mayCreateNow := orders.MayCreate && !created
-		again = dir != "" && (dir != s.dir || orders.Namespace != s.own || mayCreateNow)
+		again = dir != "" && (dir != s.dir || orders.Namespace != s.namespace || mayCreateNow)
 		s.dir = dir
-		s.own = orders.Namespace
+		s.namespace = orders.Namespace
 		s.answered = s.answered || !again
-		s.reported = sharedstore.Report{Dir: r.Dir, Store: r.Store, Problem: r.Problem}
+		s.lastReport = sharedstore.Report{Dir: r.Dir, Store: r.Store, Problem: r.Problem}
 		s.mu.Unlock()
 	}
 	return store, orders, nil
 }
 
-// sharedPlace returns where checkpoints are shared; an empty directory if they are not. It asks the coordinator if it has not answered yet.
-func (u *Uploader) sharedPlace(ctx context.Context) (dir string, own sharedstore.Namespace, err error) {
+// sharedLocation returns where checkpoints are shared; an empty directory if they are not. It asks the coordinator if it has not answered yet.
+func (u *Uploader) sharedLocation(ctx context.Context) (dir string, own sharedstore.Namespace, err error) {
 	if u.Shared == nil {
 		return "", own, nil
 	}
-	dir, own, answered := u.sharing.place()
+	dir, own, answered := u.sharedState.location()
 	if answered {
 		return dir, own, nil
 	}
 	if _, _, err := u.reportShared(ctx); errors.Is(err, sweeps.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) {
 		return "", own, fmt.Errorf("%w: %w", sweeps.ErrUnavailable, err)
 	}
-	dir, own, _ = u.sharing.place()
+	dir, own, _ = u.sharedState.location()
 	return dir, own, nil
 }
 
-// noteShared records the result of a write to the shared directory. need is the size of a checkpoint that did not fit.
-func (u *Uploader) noteShared(failure error, need int64) {
-	s := &u.sharing
+// recordSharedWrite records the result of a write to the shared directory. need is the size of a checkpoint that did not fit.
+func (u *Uploader) recordSharedWrite(failure error, need int64) {
+	s := &u.sharedState
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if (s.failure == nil) != (failure == nil) || (s.need == 0) != (need == 0) {
-		nudge(s.due)
+	if (s.failure == nil) != (failure == nil) || (s.neededBytes == 0) != (need == 0) {
+		wake(s.reportDue)
 	}
 	s.failure = failure
-	if need == 0 || s.need == 0 { // a warning should not change with every checkpoint
-		s.need = need
+	if need == 0 || s.neededBytes == 0 { // a warning should not change with every checkpoint
+		s.neededBytes = need
 	}
 }
 
-// stage copies a snapshot to shared storage, and so sets its digest. It does nothing if that storage cannot be used.
-func (u *Uploader) stage(ctx context.Context, s *snapshot) error {
-	dir, own, err := u.sharedPlace(ctx)
-	if dir == "" || s.staged != nil {
+// copyToShared copies a snapshot to shared storage, and so sets its digest. It does nothing if that storage cannot be used.
+func (u *Uploader) copyToShared(ctx context.Context, s *snapshot) error {
+	dir, own, err := u.sharedLocation(ctx)
+	if dir == "" || s.sharedCopy != nil {
 		return err
 	}
 	store, err := sharedstore.Open(dir)
 	if err == nil {
 		if err = store.Prepare(own, s.ckpt.Size); err != nil {
-			u.noteShared(nil, s.ckpt.Size)
+			u.recordSharedWrite(nil, s.ckpt.Size)
 		}
 	}
 	if err != nil {
-		return nil // probe finds the same error, and reports it
+		return nil // probeSharedDir finds the same error, and reports it
 	}
 	from, done, err := s.open()
 	if err != nil {
@@ -235,14 +236,14 @@ func (u *Uploader) stage(ctx context.Context, s *snapshot) error {
 		part.Discard()
 		return r.err
 	}
-	if u.noteShared(err, 0); err != nil {
+	if u.recordSharedWrite(err, 0); err != nil {
 		return nil // the snapshot is uploaded instead
 	}
 	if s.ckpt.Digest != "" && s.ckpt.Digest != part.Digest {
 		part.Discard()
 		return bundle.ErrChanged
 	}
-	s.staged, s.ckpt.Digest = part, part.Digest
+	s.sharedCopy, s.ckpt.Digest = part, part.Digest
 	return nil
 }
 
@@ -260,62 +261,62 @@ func (s *sourceReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// share is send for shared storage. If shared is false and there is no error, the snapshot must be uploaded.
-func (u *Uploader) share(ctx context.Context, ref sweeps.AttemptRef, s *snapshot) (shared bool, refused string, err error) {
+// sendThroughShared is send for shared storage. If shared is false and there is no error, the snapshot must be uploaded.
+func (u *Uploader) sendThroughShared(ctx context.Context, ref sweeps.AttemptRef, s *snapshot) (shared bool, refused string, err error) {
 	for range 2 { // after a lost acknowledgement, the first copy may have been deleted as garbage
-		if s.staged == nil {
-			if dir, _, err := u.sharedPlace(ctx); dir == "" {
+		if s.sharedCopy == nil {
+			if dir, _, err := u.sharedLocation(ctx); dir == "" {
 				return false, "", err
 			}
-			u.packing.Add(1)
-			err = u.stage(ctx, s)
-			if s.staged != nil { // only a copy is progress; see send
-				u.progressed()
+			u.packCount.Add(1)
+			err = u.copyToShared(ctx, s)
+			if s.sharedCopy != nil { // only a copy is progress; see send
+				u.recordProgress()
 			}
-			if u.packing.Add(-1); s.staged == nil {
+			if u.packCount.Add(-1); s.sharedCopy == nil {
 				return false, "", err
 			}
 		}
 		var local error
-		refused, err = u.Shared.ShareCheckpoint(ctx, u.Worker, ref, s.ckpt, s.staged.Store.ID, func(at sharedstore.Copy) error {
-			u.progressed()
-			local = s.staged.Publish(at)
+		refused, err = u.Shared.ShareCheckpoint(ctx, u.Worker, ref, s.ckpt, s.sharedCopy.Store.ID, func(at sharedstore.Copy) error {
+			u.recordProgress()
+			local = s.sharedCopy.Publish(at)
 			return local
 		})
 		if local == nil && !errors.Is(err, errors.ErrUnsupported) {
 			return true, refused, err
 		}
-		s.unstage()
-		u.noteShared(local, 0)
+		s.discardSharedCopy()
+		u.recordSharedWrite(local, 0)
 	}
 	return false, "", nil
 }
 
-func (s *snapshot) unstage() {
+func (s *snapshot) discardSharedCopy() {
 	if s != nil {
-		s.staged.Discard()
-		s.staged = nil
+		s.sharedCopy.Discard()
+		s.sharedCopy = nil
 	}
 }
 
-// keepStaged makes sure that a snapshot on shared storage survives as an unsent directory, if the script has replaced its files.
-func (at *Attempt) keepStaged(s *snapshot) {
-	if !s.isPending() || s.staged == nil || s.file != "" || at.isUnchanged(s) {
+// keepSharedCopyLocally makes sure that a snapshot on shared storage survives as an unsent directory, if the script has replaced its files.
+func (at *Attempt) keepSharedCopyLocally(s *snapshot) {
+	if !s.isPending() || s.sharedCopy == nil || s.file != "" || at.isUnchanged(s) {
 		return
 	}
-	from, err := s.staged.Open()
+	from, err := s.sharedCopy.Open()
 	if err == nil {
 		defer from.Close()
 		var to *os.File
 		if to, err = os.Create(at.packedFile()); err == nil {
-			err = errors.Join(from.CopyTo(context.Background(), to, s.staged.Size), to.Sync(), to.Close())
+			err = errors.Join(from.CopyTo(context.Background(), to, s.sharedCopy.Size), to.Sync(), to.Close())
 		}
 	}
 	s.file = at.packedFile()
 	if err != nil {
 		at.Log.Warn("cannot keep a checkpoint that the coordinator has not acknowledged", "step", s.Step, "err", err)
 		s.removeCopy()
-		at.saving.last = nil // its directory is kept, but not as a complete checkpoint
+		at.checkpoints.snapshot = nil // its directory is kept, but not as a complete checkpoint
 	}
 }
 
@@ -323,7 +324,7 @@ func (at *Attempt) keepStaged(s *snapshot) {
 // which also decides whether it is missing.
 func (at *Attempt) readCheckpoint(ctx context.Context, digest string, shared *sharedstore.Copy, w io.Writer) error {
 	if shared != nil {
-		dir, _, _ := at.up.sharedPlace(ctx) // the download waits for the coordinator
+		dir, _, _ := at.uploader.sharedLocation(ctx) // the download waits for the coordinator
 		f, err := sharedstore.OpenCopy(dir, *shared)
 		if err == nil {
 			defer f.Close()
@@ -331,12 +332,12 @@ func (at *Attempt) readCheckpoint(ctx context.Context, digest string, shared *sh
 		}
 		at.Log.Info("cannot read a checkpoint from shared storage, so it is requested from the coordinator", "dir", dir, "reason", err)
 	}
-	return download(ctx, at.up.Transfer, digest, 0, w)
+	return download(ctx, at.uploader.Transfer, digest, 0, w)
 }
 
 // Supply sends the coordinator a part of a checkpoint on shared storage.
 func (u *Uploader) Supply(ctx context.Context, r sharedstore.ChunkRequest) {
-	dir, _, _ := u.sharing.place()
+	dir, _, _ := u.sharedState.location()
 	data, err := sharedstore.ReadChunk(dir, r.Copy, r.Offset)
 	chunk := sharedstore.Chunk{ID: r.ID, Data: data, Missing: errors.Is(err, sharedstore.ErrMissing)}
 	if err != nil {

@@ -18,13 +18,13 @@ import (
 // Project lists the scripts and configs that [FindTree] would copy, and knows which may be secret. Unlike that function, it looks at no
 // other file, because every sweep needs it.
 type Project struct {
-	root, dir string          // dir is the working directory in root, with slashes
-	sources   []string        // relative to root, the shallowest first
-	tracked   map[string]bool // has every file that git does not ignore; nil outside a repository
-	ignored   sweeps.Outputs  // the patterns of .gitignore in a copy without its repository
-	partial   bool
-	isShared  bool            // other accounts may read the project's files in general
-	closed    map[string]bool // caches isClosed for directories
+	root, dir      string          // dir is the working directory in root, with slashes
+	sources        []string        // relative to root, the shallowest first
+	isTracked      map[string]bool // has every file that git does not ignore; nil outside a repository
+	ignorePatterns sweeps.Outputs  // the patterns of .gitignore in a copy without its repository
+	partial        bool
+	isShared       bool            // other accounts may read the project's files in general
+	ownerOnlyDirs  map[string]bool // caches isOwnerOnly for directories
 }
 
 // OpenProject lists the project of a working directory. skip selects paths to leave out, relative to that directory; it may be nil.
@@ -32,30 +32,30 @@ func OpenProject(dir string, skip func(name string) bool) *Project {
 	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
 		dir = resolved
 	}
-	p := &Project{root: dir, dir: ".", closed: map[string]bool{}}
-	isSkipped := func(name string) bool { return skip != nil && skip(p.fromWork(name)) }
+	p := &Project{root: dir, dir: ".", ownerOnlyDirs: map[string]bool{}}
+	isSkipped := func(name string) bool { return skip != nil && skip(p.relativeToWorkDir(name)) }
 	if !p.listRepository() {
 		p.listDirectories(isSkipped)
 		patterns, _ := os.ReadFile(p.abs(".gitignore")) // most such projects have none
 		for line := range strings.Lines(string(patterns)) {
-			p.ignored = append(p.ignored, strings.Trim(strings.TrimPrefix(strings.TrimSpace(line), "**"), "/"))
+			p.ignorePatterns = append(p.ignorePatterns, strings.Trim(strings.TrimPrefix(strings.TrimSpace(line), "**"), "/"))
 		}
 	}
 	p.sources = slices.DeleteFunc(p.sources, func(name string) bool { return !utf8.ValidString(name) || isSkipped(name) || p.isOutput(name) })
 	depths := map[string]int{}
 	for _, name := range p.sources {
-		depths[name] = strings.Count(p.fromWork(name), "/") + 3*strings.Count(p.fromWork(name), "../")
+		depths[name] = strings.Count(p.relativeToWorkDir(name), "/") + 3*strings.Count(p.relativeToWorkDir(name), "../")
 	}
 	slices.SortFunc(p.sources, func(a, b string) int { return cmp.Or(cmp.Compare(depths[a], depths[b]), cmp.Compare(a, b)) })
 	const sample = 50
-	p.isShared = slices.ContainsFunc(p.sources[:min(len(p.sources), sample)], func(name string) bool { return !isClosed(p.abs(name)) })
+	p.isShared = slices.ContainsFunc(p.sources[:min(len(p.sources), sample)], func(name string) bool { return !isOwnerOnly(p.abs(name)) })
 	return p
 }
 
 func (p *Project) abs(name string) string { return filepath.Join(p.root, filepath.FromSlash(name)) }
 
-// fromWork converts a path that is relative to the root into one that is relative to the working directory.
-func (p *Project) fromWork(name string) string {
+// relativeToWorkDir converts a path that is relative to the root into one that is relative to the working directory.
+func (p *Project) relativeToWorkDir(name string) string {
 	relative, _ := filepath.Rel(filepath.FromSlash(p.dir), filepath.FromSlash(name)) // both are below the root
 	return filepath.ToSlash(relative)
 }
@@ -69,16 +69,16 @@ func (p *Project) listRepository() bool {
 	}
 	tracked, others, err := gitFiles(t.Root)
 	t.Dir, t.Files = filepath.ToSlash(in), slices.Concat(tracked, others)
-	if err != nil || !t.covers() {
+	if err != nil || !t.hasFilesInDir() {
 		return false
 	}
 	p.root = t.Root
 	p.dir = t.Dir
-	p.tracked = map[string]bool{}
+	p.isTracked = map[string]bool{}
 	generated := map[string]bool{}
 	for i, name := range t.Files {
-		p.tracked[name] = i < len(tracked)
-		if isScriptOrConfig(name) && (p.tracked[name] || t.mayCopyUntracked(name, generated)) {
+		p.isTracked[name] = i < len(tracked)
+		if isScriptOrConfig(name) && (p.isTracked[name] || t.mayCopyUntracked(name, generated)) {
 			p.sources = append(p.sources, name)
 		}
 	}
@@ -99,7 +99,7 @@ func (p *Project) listDirectories(isSkipped func(name string) bool) {
 		found := len(p.sources) + len(queue)
 		for _, e := range entries {
 			switch name := path.Join(dir, e.Name()); {
-			case isPrivate(e.Name()):
+			case isHiddenOrGenerated(e.Name()):
 			case e.IsDir():
 				if !isSkipped(name) && !p.isOutput(name+"/") && (dir != "." || !OwnedBySwath(p.abs(name))) {
 					queue = append(queue, name)
@@ -114,7 +114,9 @@ func (p *Project) listDirectories(isSkipped func(name string) bool) {
 	p.partial = p.partial || len(queue) > 0
 }
 
-func isConfig(name string) bool { return slices.Contains(settings, strings.ToLower(path.Ext(name))) }
+func isConfig(name string) bool {
+	return slices.Contains(configExtensions, strings.ToLower(path.Ext(name)))
+}
 
 func isScriptOrConfig(name string) bool {
 	return IsScript(name) || isConfig(name) || slices.Contains([]string{".c", ".cc", ".cpp", ".cu", ".cuh", ".h", ".pyx"}, path.Ext(name))
@@ -128,10 +130,10 @@ var (
 // isOutput reports whether an untracked path is where programs usually write. Each trial may overwrite another file there, which
 // [sweeps.CompareCode] could not tell from an edit.
 func (p *Project) isOutput(name string) bool {
-	if p.tracked[name] {
+	if p.isTracked[name] {
 		return false
 	}
-	dir := outputDir().FindString(p.fromWork(name) + name[len(strings.TrimSuffix(name, "/")):])
+	dir := outputDir().FindString(p.relativeToWorkDir(name) + name[len(strings.TrimSuffix(name, "/")):])
 	if dir == "" || strings.HasPrefix(dir, "conf") {
 		return outputFile().MatchString(name) && !strings.Contains(name, "conf")
 	}
@@ -154,12 +156,12 @@ func (p *Project) MayBeSecret(file string) bool {
 }
 
 func (p *Project) isHidden(name string) bool {
-	_, isListed := p.tracked[name]
-	if isIgnored := p.tracked != nil && !isListed; isIgnored || strings.Contains("/"+name, "/.") || path.Ext(name) == ".env" {
+	_, isListed := p.isTracked[name]
+	if isIgnored := p.isTracked != nil && !isListed; isIgnored || strings.Contains("/"+name, "/.") || path.Ext(name) == ".env" {
 		return true
 	}
 	for part := name; part != "."; part = path.Dir(part) {
-		if p.ignored.Covers(part) || p.ignored.Covers(path.Base(part)) {
+		if p.ignorePatterns.Covers(part) || p.ignorePatterns.Covers(path.Base(part)) {
 			return true
 		}
 	}
@@ -167,23 +169,24 @@ func (p *Project) isHidden(name string) bool {
 		return false
 	}
 	for dir := path.Dir(name); dir != "." && !strings.HasPrefix(p.dir+"/", dir+"/"); dir = path.Dir(dir) {
-		if _, known := p.closed[dir]; !known {
-			p.closed[dir] = isClosed(p.abs(dir))
+		if _, known := p.ownerOnlyDirs[dir]; !known {
+			p.ownerOnlyDirs[dir] = isOwnerOnly(p.abs(dir))
 		}
-		if p.closed[dir] {
+		if p.ownerOnlyDirs[dir] {
 			return true
 		}
 	}
-	return isClosed(p.abs(name))
+	return isOwnerOnly(p.abs(name))
 }
 
-// isClosed reports whether only its owner may read a file or directory.
-func isClosed(path string) bool {
+// isOwnerOnly reports whether only its owner may read a file or directory.
+func isOwnerOnly(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode()&0o044 == 0
 }
 
 // MayShow judges a file that a released version stored without asking whether it is secret. If the file is gone, its name decides.
+// Compatibility: needed for releases up to 59b84696.
 func (p *Project) MayShow(file string) bool {
 	if fileio.IsFile(p.abs(path.Join(p.dir, file))) {
 		return !p.MayBeSecret(file)

@@ -7,24 +7,24 @@ import (
 )
 
 // A single value from a trial of one epoch may be the beginning of a curve, but one from a longer trial is a final evaluation; see
-// exec/once.go. Scripts do not always say how many epochs they train, so the length is taken from the parameters.
+// exec/singlevalues.go. Scripts do not always say how many epochs they train, so the length is taken from the parameters.
 
 // withLengths adds the trial's possible lengths to a checkpoint's report.
 func (at *Attempt) withLengths(lines []byte) []byte {
-	if lengths := at.lengths(); len(lengths) > 0 && at.Task.Trainer == "" {
+	if lengths := at.possibleLengths(); len(lengths) > 0 && at.Task.Trainer == "" {
 		return protocol.WithLengths(lines, lengths)
 	}
 	return lines
 }
 
-// withContinued marks a restored report if its checkpoint is inherited from another trial. The rounds of a population have no plain
+// withContinuationMark marks a restored report if its checkpoint is inherited from another trial. The rounds of a population have no plain
 // run to equal, so their evaluations form a curve.
-func (at *Attempt) withContinued(lines []byte, inherited bool) []byte {
+func (at *Attempt) withContinuationMark(lines []byte, inherited bool) []byte {
 	if !inherited || at.Task.Adjusted {
 		return lines
 	}
 	// Of the parameters that have grown, the smallest counts epochs, and the others follow from it.
-	length, now := int64(0), at.lengths()
+	length, now := int64(0), at.possibleLengths()
 	for name, before := range protocol.Lengths(lines) {
 		if n := now[name]; n > before && (length == 0 || n < length) {
 			length = n
@@ -33,8 +33,8 @@ func (at *Attempt) withContinued(lines []byte, inherited bool) []byte {
 	return protocol.WithContinued(lines, length)
 }
 
-// lengths returns the parameters that are positive integers.
-func (at *Attempt) lengths() map[string]int64 {
+// possibleLengths returns the parameters that are positive integers.
+func (at *Attempt) possibleLengths() map[string]int64 {
 	lengths := map[string]int64{}
 	for _, leaf := range at.Params.Leaves() {
 		n, _ := leaf.Value.(int64)

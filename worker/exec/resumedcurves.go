@@ -26,8 +26,8 @@ type Resumed struct {
 	// Continued is the last line at which a trial continued another one, and Length is as in [protocol.Record].
 	Continued int64 `json:"continued,omitempty"`
 	Length    int64 `json:"length,omitempty"`
-	// Single has the metrics that the script seems to report only once; see once.go.
-	Single map[string]single `json:"single,omitempty"`
+	// Single has the metrics that the script seems to report only once; see singlevalues.go.
+	Single map[string]singleValue `json:"single,omitempty"`
 }
 
 func (r Resumed) clone() Resumed {
@@ -54,33 +54,33 @@ func (r Resumed) ProvesRestart(objective string) bool {
 // Placed is a point, and where the training was when the script printed it.
 type Placed struct {
 	protocol.Point
-	Place  protocol.Place
-	stated protocol.Place // like Place, but a reported value has its epoch, and no step that only counts values
+	Place       protocol.Place
+	statedPlace protocol.Place // like Place, but a reported value has its epoch, and no step that only counts values
 	origin
 }
 
 // Line returns the point's line in the report; 0 if the attempt itself printed it.
 func (p Placed) Line() int64 { return p.line }
 
-// place returns a point that the reader of a stream has just found.
-func (t *Tail) place(stream int, p protocol.Point) Placed {
-	at := t.printed[stream].Place(p)
-	return Placed{Point: p, Place: at, stated: at}
+// placePoint returns a point that the reader of a stream has just found.
+func (t *Tail) placePoint(stream int, p protocol.Point) Placed {
+	at := t.streams[stream].Place(p)
+	return Placed{Point: p, Place: at, statedPlace: at}
 }
 
 // curves is the state with which a Tail joins new values to inherited curves.
 type curves struct {
 	Resumed
-	of *Follower
+	follower *Follower
 	// A Tail may begin anywhere, so it has the inherited curves read by another Tail, whose history is not nil.
 	replay  *Tail
 	history map[string][]Placed
 	err     error // of replay
-	shifts  map[string]shift
+	shifts  map[string]stepShift
 }
 
-// shift corrects the steps of the points that were numbered together with one that has cut an inherited curve, up to a step.
-type shift struct{ by, last int64 }
+// stepShift corrects the steps of the points that were numbered together with one that has cut an inherited curve, up to a step.
+type stepShift struct{ offset, lastStep int64 }
 
 // spliceRecord is splice for the points of a line of the report.
 func (t *Tail) spliceRecord(rec protocol.Record, points []protocol.Point) []protocol.Point {
@@ -113,16 +113,16 @@ func (t *Tail) splice(points []protocol.Point, place func(protocol.Point) Placed
 	var spliced []protocol.Point
 	for _, p := range points {
 		own, isFirst := place(p), c.Line > 0 && !c.Joined[p.Metric] && !p.Anew
-		earlier, cut := t.join(&own)
+		earlier, cut := t.joinInheritedCurve(&own)
 		var recorded []Placed
 		var replace bool
 		if isFirst {
 			if !cut {
-				earlier = c.inherited()[p.Metric]
+				earlier = c.inheritedCurves()[p.Metric]
 			}
-			recorded, replace = c.fold(earlier, own, cut)
+			recorded, replace = c.mergeFirstValue(earlier, own, cut)
 		} else {
-			recorded, replace = c.unfold(own)
+			recorded, replace = c.mergeLaterValue(own)
 		}
 		for i, next := range recorded {
 			next.Anew = replace && i == 0
@@ -138,15 +138,15 @@ func (t *Tail) splice(points []protocol.Point, place func(protocol.Point) Placed
 	return spliced
 }
 
-// join compares the first new value of a metric with the inherited curve. If the value repeats a part of the curve, join corrects
+// joinInheritedCurve compares the first new value of a metric with the inherited curve. If the value repeats a part of the curve, it corrects
 // its step and returns the points before that part.
-func (t *Tail) join(p *Placed) (kept []Placed, cut bool) {
+func (t *Tail) joinInheritedCurve(p *Placed) (kept []Placed, cut bool) {
 	c := &t.curves
 	if s, has := c.shifts[p.Metric]; has {
-		if p.Step == s.last {
+		if p.Step == s.lastStep {
 			delete(c.shifts, p.Metric)
 		}
-		p.Step = max(p.Step+s.by, int64(p.Place.Step))
+		p.Step = max(p.Step+s.offset, int64(p.Place.Step))
 		t.choice.Rewind(p.Metric, p.Step)
 	}
 	if c.Line == 0 || c.Joined[p.Metric] {
@@ -159,8 +159,8 @@ func (t *Tail) join(p *Placed) (kept []Placed, cut bool) {
 	if p.Anew || p.Result {
 		return nil, false
 	}
-	curve := c.inherited()[p.Metric]
-	n := repeatsFrom(curve, *p)
+	curve := c.inheritedCurves()[p.Metric]
+	n := firstRepeatedIndex(curve, *p)
 	if n == len(curve) {
 		return nil, false
 	}
@@ -169,7 +169,7 @@ func (t *Tail) join(p *Placed) (kept []Placed, cut bool) {
 		p.Step = curve[n].Step
 	}
 	if last := t.choice.Steps()[p.Metric]; p.line == 0 && last != numbered { // the point has waited for the next one
-		c.shifts[p.Metric] = shift{p.Step - numbered, last}
+		c.shifts[p.Metric] = stepShift{p.Step - numbered, last}
 	}
 	t.choice.Rewind(p.Metric, p.Step)
 	p.Rewound = false
@@ -185,8 +185,8 @@ func (t *Tail) join(p *Placed) (kept []Placed, cut bool) {
 	return curve[:n], true
 }
 
-// repeatsFrom returns the index of the first point of a curve that a training repeats if it continues with p; the curve's length for none.
-func repeatsFrom(curve []Placed, p Placed) int {
+// firstRepeatedIndex returns the index of the first point of a curve that a training repeats if it continues with p; the curve's length for none.
+func firstRepeatedIndex(curve []Placed, p Placed) int {
 	if len(curve) > 1 && p.Place == protocol.Nowhere {
 		// Without steps, the only evidence is that a seeded training reproduces its first value.
 		same := func(other Placed) bool { return other.Value == p.Value }
@@ -210,13 +210,13 @@ func repeatsFrom(curve []Placed, p Placed) int {
 	return first
 }
 
-// inherited returns the curves up to the line at which the attempt resumed.
-func (c *curves) inherited() map[string][]Placed {
+// inheritedCurves returns the curves up to the line at which the attempt resumed.
+func (c *curves) inheritedCurves() map[string][]Placed {
 	if c.history != nil {
 		return c.history
 	}
 	if c.replay == nil {
-		replay, err := c.of.Tail(Position{})
+		replay, err := c.follower.Tail(Position{})
 		if err != nil {
 			c.err = err
 			return nil
@@ -232,7 +232,7 @@ func (c *curves) inherited() map[string][]Placed {
 			c.err = err
 			return nil
 		}
-		c.replay.register(rec)
+		c.replay.applyRecord(rec)
 	}
 	return c.replay.curves.history
 }
@@ -267,11 +267,11 @@ func (f *Follower) PositionAt(then Moment) (Position, error) {
 	}
 	defer func() { _ = t.Close() }() // opened for reading
 	t.report.Until(then.Report)
-	t.printed[0].Until(then.PrintedBy)
-	t.printed[1].Until(then.ErrorsBy)
+	t.streams[0].Until(then.PrintedBy)
+	t.streams[1].Until(then.ErrorsBy)
 	for {
 		if b, err := t.Read(pointsBatch); err != nil || len(b.Points) == 0 {
-			return t.at, err
+			return t.lastPosition, err
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"swath/worker/upload"
 )
 
-// recover takes over the attempts that an earlier agent in this place left behind. The lock
+// recoverAttempts takes over the attempts that an earlier agent in this place left behind. The lock
 // proves that the earlier agent does not run any more.
 //
 // An attempt that still runs in the keeper is adopted, and its end is reported when it
@@ -22,22 +22,22 @@ import (
 // the disk has. An attempt that is left without a keeper is given up: its processes are
 // killed, and it is reported as lost, with all points and output in its files. The
 // coordinator then runs the trial again, without charging it for the lost attempt.
-func (a *Agent) recover() error {
-	entries, err := os.ReadDir(a.home.attempts())
+func (a *Agent) recoverAttempts() error {
+	entries, err := os.ReadDir(a.home.attemptsDir())
 	if err != nil {
-		return a.errPlace(err)
+		return a.recoveryError(err)
 	}
-	if st, err := os.Lstat(a.home.attempts()); err == nil {
+	if st, err := os.Lstat(a.home.attemptsDir()); err == nil {
 		a.dirPool.mode = st.Mode() // an agent made this directory, with the same mode as a pooled directory
 	}
-	kept := a.launcher.find()
+	kept := a.launcher.reconnect()
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), pooledPrefix) {
-			_ = fileio.RemoveTree(filepath.Join(a.home.attempts(), e.Name())) // a leftover does no harm
+			_ = fileio.RemoveTree(filepath.Join(a.home.attemptsDir(), e.Name())) // a leftover does no harm
 			continue
 		}
 		k, isKept := kept[e.Name()]
-		if a.takeOver(filepath.Join(a.home.attempts(), e.Name()), k, isKept) {
+		if a.takeOverAttempt(filepath.Join(a.home.attemptsDir(), e.Name()), k, isKept) {
 			delete(kept, e.Name())
 		}
 	}
@@ -45,16 +45,16 @@ func (a *Agent) recover() error {
 		if k.Outcome == nil {
 			a.log.Warn("killing an attempt whose files are missing or corrupt", "attempt", key)
 		}
-		a.launcher.drop(key)
+		a.launcher.killUnknownAttempt(key)
 	}
-	if !a.collects() {
+	if !a.isCollectingHandover() {
 		a.salvageAbandonedTrials()
 	}
 	return nil
 }
 
-// takeOver takes over the attempt of a directory, and reports whether it succeeded.
-func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
+// takeOverAttempt takes over the attempt of a directory, and reports whether it succeeded.
+func (a *Agent) takeOverAttempt(dir string, k keeper.Attempt, isKept bool) bool {
 	record, err := os.ReadFile(filepath.Join(dir, attemptFile))
 	recorded := err == nil && len(record) > 0
 	if !recorded && isKept {
@@ -70,30 +70,30 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 		}
 		return false
 	}
-	was, start, bad := a.parseRecord(record, dir)
-	if err = errors.Join(err, bad); err != nil {
+	saved, start, parseErr := a.parseRecord(record, dir)
+	if err = errors.Join(err, parseErr); err != nil {
 		a.log.Error("cannot read the record of a previous worker's attempt, so it is not reported; remove its directory manually", "dir", dir, "err", err)
 		return false
 	}
-	at := newAttempt(a, start, was.Task, dir)
-	at.ran = was.Run
-	at.secret = was.Secret
-	at.tempDir = was.TempDir
+	at := newAttempt(a, start, saved.Task, dir)
+	at.provenance = saved.Run
+	at.secret = saved.Secret
+	at.tempDir = saved.TempDir
 	at.launchedOnce = true
-	at.program.warnings = was.Warnings
-	at.uploads.CheckpointDir = was.CheckpointDir
-	if private := exec.PrivateCheckpointDir(dir); was.CheckpointDir == "" || isDir(private) { // it may have released the trial's directory
-		at.uploads.CheckpointDir, at.uploads.SavedIn = private, was.CheckpointDir
+	at.program.warnings = saved.Warnings
+	at.uploads.CheckpointDir = saved.CheckpointDir
+	if private := exec.PrivateCheckpointDir(dir); saved.CheckpointDir == "" || canEnterDir(private) { // it may have released the trial's directory
+		at.uploads.CheckpointDir, at.uploads.SavedIn = private, saved.CheckpointDir
 	}
-	at.concluded = a.collects()
+	at.concluded = a.isCollectingHandover()
 	at.adoptView()
 	if recorded {
-		at.saved.Do(func() {}) // it is written
+		at.recordOnce.Do(func() {}) // it is written
 	}
 	at.output.restoreCursor()
-	at.announce()
+	at.signalFirstReport()
 	a.attempts[start.Ref] = at
-	end, unknown := exec.LoadEnd(dir)
+	end, loadErr := exec.LoadEnd(dir)
 	switch {
 	case isKept && k.Outcome == nil:
 		at.log.Info("adopted an attempt of the previous worker", "pid", k.PID)
@@ -108,23 +108,23 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 		a.slots.Adopt(at.request)
 		at.claimGPUs()
 		at.idleSamples.Store(mayHaveUsedGPU)
-		a.pool.Go(at.adopt)
+		a.pool.Go(at.superviseAdopted)
 		return true
 	case isKept:
 		end = exec.End{Outcome: *k.Outcome, Began: k.Began, Ended: k.Ended}
-	case unknown != nil:
-		end.Outcome = at.giveUp()
+	case loadErr != nil:
+		end.Outcome = at.killOrphans()
 	}
 	if !at.concluded {
-		at.checkRecovered()
+		at.markIfCodeChanged()
 	}
 	at.finish(end)
 	a.pool.Go(at.awaitForget)
 	return true
 }
 
-// giveUp kills the processes that an earlier agent left running for the attempt.
-func (at *attempt) giveUp() sweeps.Outcome {
+// killOrphans kills the processes that an earlier agent left running for the attempt.
+func (at *attempt) killOrphans() sweeps.Outcome {
 	killed, err := exec.KillOrphan(at.dir)
 	if err != nil {
 		at.log.Error("a script of the previous worker may still be running; find and kill it manually", "dir", at.dir, "err", err)
@@ -139,10 +139,10 @@ func (at *attempt) giveUp() sweeps.Outcome {
 // salvageAttempt removes the directory of an attempt without a record, but keeps what its script may have saved.
 func (a *Agent) salvageAttempt(dir string) error {
 	name := filepath.Base(dir)
-	err := a.salvage(exec.PrivateCheckpointDir(dir), name)
-	for _, trial := range []string{borrowed(dir), name[:max(0, strings.LastIndexByte(name, '-'))]} {
-		if trial != "" && len(a.home.attemptsOf(trial)) == 1 {
-			err = errors.Join(err, a.salvage(filepath.Join(a.home.trials(), trial), name))
+	err := a.salvageCheckpointDir(exec.PrivateCheckpointDir(dir), name)
+	for _, trial := range []string{borrowedDirName(dir), name[:max(0, strings.LastIndexByte(name, '-'))]} {
+		if trial != "" && len(a.home.attemptDirsOf(trial)) == 1 {
+			err = errors.Join(err, a.salvageCheckpointDir(filepath.Join(a.home.trialsDir(), trial), name))
 		}
 	}
 	if ref, ok := upload.ParseAttemptName(name); ok && err == nil {

@@ -13,36 +13,36 @@ func (a *Agent) watchIdle() {
 	}
 	const recheck = 5 * time.Second
 	for logged := false; ; {
-		left := a.idleLeft()
+		left := a.timeUntilIdleExit()
 		if left <= 0 && a.awaitsUpload() {
 			if !logged {
 				a.log.Warn("the worker is idle, but does not exit while it has the only copy of a checkpoint")
 			}
 			left, logged = min(a.cfg.IdleExit, recheck), true
 		} else {
-			left = a.idleLeft() // an attempt may have arrived meanwhile
+			left = a.timeUntilIdleExit() // an attempt may have arrived meanwhile
 		}
 		if left <= 0 {
 			a.log.Info("idle timeout reached; the worker is exiting", "idle", a.cfg.IdleExit)
-			close(a.idle)
+			close(a.idleTimedOut)
 			return
 		}
 		select {
-		case <-a.leaving:
+		case <-a.shutdownBegun:
 			return
 		case <-time.After(left):
 		}
 	}
 }
 
-// idleLeft returns the time until the idle timeout, if no attempt arrives.
-func (a *Agent) idleLeft() time.Duration {
+// timeUntilIdleExit returns the time until the idle timeout, if no attempt arrives.
+func (a *Agent) timeUntilIdleExit() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(a.attempts) > 0 {
 		return a.cfg.IdleExit
 	}
-	return a.cfg.IdleExit - time.Since(a.lastHeld)
+	return a.cfg.IdleExit - time.Since(a.lastAttemptChange)
 }
 
 // awaitsUpload reports whether exiting could lose a checkpoint. Any machine may be erased after its worker has exited, except that a
