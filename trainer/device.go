@@ -50,7 +50,7 @@ const EnvStandIn = "SWATH_GPU_STANDIN"
 // miniature of its model wrongly, OpenDevice fails. A silent fallback to the CPU would only show as a slow training run.
 func (o *Options) OpenDevice(choice, precision string, miniature NewMiniature) error {
 	api := givenGPU()
-	if choice == deviceCPU || choice == deviceAuto && api == "" {
+	if choice == deviceCPU || (choice == deviceAuto && api == "") {
 		return setPrecision(precision, nil)
 	}
 	if api == "" && protocol.Attempted() {

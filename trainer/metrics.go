@@ -46,7 +46,8 @@ func (t *Trainer) Reports(params map[string]any) ([]string, error) {
 // metric returns the metric to which a name belongs, whatever the parameters; nil if there is none.
 func (t *Trainer) metric(name string) *Metric {
 	series := strings.TrimRight(name, "0123456789") + "K"
-	i := slices.IndexFunc(t.Metrics, func(m Metric) bool { return m.Name == name || m.Name == series && series != name+"K" })
+	endsInNumber := series != name+"K"
+	i := slices.IndexFunc(t.Metrics, func(m Metric) bool { return m.Name == name || (endsInNumber && m.Name == series) })
 	if i < 0 {
 		return nil
 	}

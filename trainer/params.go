@@ -137,9 +137,9 @@ func (p *Param) convert(x any) (any, error) {
 
 // check returns an error for a number outside the parameter's range.
 func (p *Param) check(f float64) error {
-	low := f < p.Min || p.Open&OpenMin != 0 && f == p.Min
+	low := f < p.Min || (p.Open&OpenMin != 0 && f == p.Min)
 	bounded := p.Max > p.Min
-	high := bounded && (f > p.Max || p.Open&OpenMax != 0 && f == p.Max)
+	high := bounded && (f > p.Max || (p.Open&OpenMax != 0 && f == p.Max))
 	if !low && !high {
 		return nil
 	}
@@ -206,7 +206,7 @@ func hint(name string, known []string) string {
 		for _, w := range words {
 			initials += w[:min(1, len(w))]
 		}
-		if slices.Contains(words, name) || len(words) > 1 && initials == name {
+		if slices.Contains(words, name) || (len(words) > 1 && initials == name) {
 			partly = append(partly, strconv.Quote(k))
 		}
 	}

@@ -31,7 +31,9 @@ var figures = []figure{
 		return y < inradius && dot(sin60, x, -0.5, y) < inradius && dot(-sin60, x, -0.5, y) < inradius
 	}},
 	{"cross", func(x, y float64) bool {
-		return within(x, crossHalf) && within(y, crossThird/2) || within(x, crossThird/2) && within(y, crossHalf)
+		inHorizontalBar := within(x, crossHalf) && within(y, crossThird/2)
+		inVerticalBar := within(x, crossThird/2) && within(y, crossHalf)
+		return inHorizontalBar || inVerticalBar
 	}},
 	{"ring", func(x, y float64) bool { // the inner radius is 0.6 of the outer one
 		r2 := dot(x, x, y, y)

@@ -73,7 +73,7 @@ func (s Set) Check(o Options) []*RequestError {
 		kind        kind
 		asked, have int
 	}{{trainImages, o.Train, train}, {testImages, o.Test, test}} {
-		if part.asked < 0 || limited && part.asked > part.have {
+		if part.asked < 0 || (limited && part.asked > part.have) {
 			errs = append(errs, tooFew(s.Name, part.kind, o.Class, part.asked, part.have))
 		}
 	}

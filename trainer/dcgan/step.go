@@ -116,7 +116,8 @@ func meanProbability(logits []float32) float64 {
 // finite returns an error if a loss, or a gradient of the last run, is NaN or infinite.
 func (g *graph) finite(what string, loss float64, weights []*nn.Trainable) error {
 	ok, err := nn.FiniteGradients(weights)
-	if err != nil || ok && !math.IsNaN(loss) && !math.IsInf(loss, 0) {
+	allFinite := ok && !math.IsNaN(loss) && !math.IsInf(loss, 0)
+	if err != nil || allFinite {
 		return err
 	}
 	return fmt.Errorf("%w: %s is %v; %s", protocol.ErrDiverged, what, loss, g.firstBad())

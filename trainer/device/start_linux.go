@@ -88,7 +88,9 @@ func (h *helper) run(ctx context.Context, path string, files ...*os.File) error 
 	if err != nil {
 		return err
 	}
-	h.in, h.buffered, h.answers = in, bufio.NewWriter(in), gob.NewDecoder(out)
+	h.in = in
+	h.buffered = bufio.NewWriter(in)
+	h.answers = gob.NewDecoder(out)
 	h.commands = gob.NewEncoder(h.buffered)
 	return h.process.Start()
 }

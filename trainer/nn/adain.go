@@ -147,7 +147,9 @@ func (g *adainGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		c := a.channels
 		row := dstyle[2*i*c : 2*(i+1)*c]
 		clear(row)
-		norm, dscale, dshift := &a.norms[i], row[:c], row[c:]
+		norm := &a.norms[i]
+		dscale := row[:c]
+		dshift := row[c:]
 		norm.rows.Sum(dshift, dscale, x[at:end], dy[at:end])
 		norm.finish(dscale)
 		offset, tilt := norm.input(dscale, dshift, a.pixels)

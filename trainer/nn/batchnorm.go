@@ -82,7 +82,9 @@ type batchNorm struct {
 // Do normalises; in a net for training by the batch's own statistics.
 func (b *batchNorm) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	in := inputs{values: values}
-	x, gamma, beta := in.at(0, b.rows*b.channels), in.at(1, b.channels), in.at(2, b.channels)
+	x := in.at(0, b.rows*b.channels)
+	gamma := in.at(1, b.channels)
+	beta := in.at(2, b.channels)
 	if in.err != nil {
 		return nil, b.errMismatch(in.err)
 	}

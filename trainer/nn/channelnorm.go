@@ -60,7 +60,10 @@ func (s *channelNorm) input(dscale, dshift []float32, rows int) (offset, tilt []
 // elements.
 func blockMoments(x, mean, m2, scratch []float32) {
 	c := len(mean)
-	ones, zeros, unused, d := scratch[:c], scratch[c:2*c], scratch[2*c:3*c], scratch[3*c:][:len(x)]
+	ones := scratch[:c]
+	zeros := scratch[c : 2*c]
+	unused := scratch[2*c : 3*c]
+	d := scratch[3*c:][:len(x)]
 	for i := range ones {
 		ones[i] = 1
 	}

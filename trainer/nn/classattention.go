@@ -91,7 +91,9 @@ type classAttentionGrad struct {
 // dq = ds·k/√d, dk = ds·q/√d. The gradient of the other queries is zero.
 func (g *classAttentionGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	a, in := g.fwd, inputs{values: values}
-	dy, qkv, y := in.at(0, a.batch*a.dim), in.at(1, a.batch*a.tokens*3*a.dim), in.at(2, a.batch*a.dim)
+	dy := in.at(0, a.batch*a.dim)
+	qkv := in.at(1, a.batch*a.tokens*3*a.dim)
+	y := in.at(2, a.batch*a.dim)
 	if in.err != nil {
 		return nil, g.errMismatch(in.err)
 	}

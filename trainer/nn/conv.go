@@ -176,7 +176,10 @@ type convGrad struct {
 func (g *convGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	c, in := g.fwd, inputs{values: values}
 	nx, nw, ny := c.sizes()
-	dy, x, w, y := in.at(0, ny), in.at(1, nx), in.at(2, nw), in.at(3, ny)
+	dy := in.at(0, ny)
+	x := in.at(1, nx)
+	w := in.at(2, nw)
+	y := in.at(3, ny)
 	if in.err != nil {
 		return nil, g.errMismatch(in.err)
 	}

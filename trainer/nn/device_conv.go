@@ -75,7 +75,9 @@ func (w *window) wgradOn(d Recorder, dw, fine, coarse []float32, space *Workspac
 			}
 			a, b := w.columnsOf(columns), w.coarseOf(coarse, from)
 			pixels := images * w.coarsePixels()
-			a.at, a.outer, b.outer = (from-lo)*w.coarsePixels()*w.taps(), pixels*w.taps(), pixels*w.coarseC
+			a.at = (from - lo) * w.coarsePixels() * w.taps()
+			a.outer = pixels * w.taps()
+			b.outer = pixels * w.coarseC
 			p := product{ta: true, m: w.taps(), n: w.coarseC, k: pixels, alpha: 1, a: a, b: b, c: matrices{x: partial, at: parts * len(dw), row: w.coarseC, outer: len(dw)}, outer: n}
 			p.launch(d)
 			parts += n
@@ -92,7 +94,9 @@ func (c *conv) launch(d Recorder, in *inputs) gorgonia.Value {
 		return c.y
 	}
 	nx, nw, _ := c.sizes()
-	x, w, y := in.at(0, nx), in.at(1, nw), c.y.Data().([]float32)
+	x := in.at(0, nx)
+	w := in.at(1, nw)
+	y := c.y.Data().([]float32)
 	var b []float32
 	if c.bias {
 		b = in.at(2, c.result[3])
@@ -111,7 +115,10 @@ func (c *conv) launch(d Recorder, in *inputs) gorgonia.Value {
 func (g *convGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	c, space := g.fwd, g.fwd.net.space
 	nx, nw, ny := c.sizes()
-	dz, x, w, y := in.at(0, ny), in.at(1, nx), in.at(2, nw), in.at(3, ny)
+	dz := in.at(0, ny)
+	x := in.at(1, nx)
+	w := in.at(2, nw)
+	y := in.at(3, ny)
 	if c.act.kind != identity {
 		dy := dz
 		dz = space.floats("conv.dz", ny)

@@ -92,7 +92,9 @@ func (g *batchNormGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 }
 
 func (a *adain) launch(d Recorder, in *inputs) gorgonia.Value {
-	x, style, all := in.at(0, a.batch*a.pixels*a.channels), in.at(1, 2*a.batch*a.channels), a.batch*a.channels
+	x := in.at(0, a.batch*a.pixels*a.channels)
+	style := in.at(1, 2*a.batch*a.channels)
+	all := a.batch * a.channels
 	a.device = &norms{space: a.net.space, groups: a.batch, rows: a.pixels, cols: a.channels,
 		mean: a.net.space.floats(a.name+".mean", all), rstd: a.net.space.floats(a.name+".rstd", all),
 		scale: style, one: 1, shift: style, shiftFrom: a.channels, nextGroup: 2 * a.channels, slope: a.slope, epsilon: float32(a.epsilon)}

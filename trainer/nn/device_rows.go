@@ -28,14 +28,18 @@ func (w *Workspace) addBlocks(d Recorder, y, partial []float32, n, cols int) {
 }
 
 func (l *layerNorm) launch(d Recorder, in *inputs) gorgonia.Value {
-	x, gamma, beta := in.at(0, l.rows*l.cols), in.at(1, l.cols), in.at(2, l.cols)
+	x := in.at(0, l.rows*l.cols)
+	gamma := in.at(1, l.cols)
+	beta := in.at(2, l.cols)
 	d.Launch("layer_norm", groups(l.rows), l.y.Data(), x, gamma, beta, l.mean, l.rstd, l.cols, float32(layerNormEpsilon))
 	return l.y
 }
 
 func (g *layerNormGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	l, dx := g.fwd, g.dx.Data()
-	dy, x, gamma := in.at(0, l.rows*l.cols), in.at(1, l.rows*l.cols), in.at(2, l.cols)
+	dy := in.at(0, l.rows*l.cols)
+	x := in.at(1, l.rows*l.cols)
+	gamma := in.at(2, l.cols)
 	d.Launch("layer_norm_dx", groups(l.rows), dx, dy, x, gamma, l.mean, l.rstd, l.cols)
 	for i, c := range l.carried {
 		rows := l.rows / c.every
@@ -50,7 +54,9 @@ func (g *layerNormGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 }
 
 func (l *linear) launch(d Recorder, in *inputs) gorgonia.Value {
-	x, w, b := in.at(0, l.rows*l.in), in.at(1, l.in*l.out), in.at(2, l.out)
+	x := in.at(0, l.rows*l.in)
+	w := in.at(1, l.in*l.out)
+	b := in.at(2, l.out)
 	var residual []float32
 	if l.every > 0 {
 		residual = in.at(3, l.rows*l.every*l.out)
@@ -74,7 +80,9 @@ func (l *linear) classOnly() (first, every int) {
 
 func (g *linearGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	l := g.fwd
-	dy, x, w := in.at(0, l.rows*l.out), in.at(1, l.rows*l.in), in.at(2, l.in*l.out)
+	dy := in.at(0, l.rows*l.out)
+	x := in.at(1, l.rows*l.in)
+	w := in.at(2, l.in*l.out)
 	dz := dy
 	if l.gelu || l.mask != nil {
 		dz = l.net.space.floats("linear.dz", l.rows*l.out)
@@ -84,7 +92,9 @@ func (g *linearGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	l.net.space.columnSums(d, g.db.Data().([]float32), dz, 0, l.rows, first, every)
 	dw, dx := g.dw.Data().([]float32), g.dx.Data().([]float32)
 	for i, c := range l.parts {
-		xs, dzs, ws := matrices{x: x, row: c.every * l.in}, matrices{x: dz, at: c.from, row: c.every * l.out}, matrices{x: w, at: c.from, row: l.out}
+		xs := matrices{x: x, row: c.every * l.in}
+		dzs := matrices{x: dz, at: c.from, row: c.every * l.out}
+		ws := matrices{x: w, at: c.from, row: l.out}
 		n, rows := c.to-c.from, l.rows/c.every
 		weights := product{ta: true, m: l.in, n: n, k: rows, alpha: 1, a: xs, b: dzs, c: matrices{x: dw, at: c.from, row: l.out}}
 		weights.launch(d)
@@ -113,7 +123,9 @@ func (g *classTokenGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 
 func (p *patchEmbed) launch(d Recorder, in *inputs) gorgonia.Value {
 	images, w := in.at(0, p.batch*p.channels*p.height*p.width), in.at(1, p.pixels*p.dim)
-	b, class, position := in.at(2, p.dim), in.at(3, p.dim), in.at(4, p.tokens*p.dim)
+	b := in.at(2, p.dim)
+	class := in.at(3, p.dim)
+	position := in.at(4, p.tokens*p.dim)
 	rows, y := p.batch*p.tokens, p.y.Data().([]float32)
 	d.Launch("cut", matrixOf(rows, p.pixels), p.patches, images, p.tokens, p.channels, p.height, p.width, p.patch)
 	embedded := product{m: rows, n: p.dim, k: p.pixels, alpha: 1, a: matrices{x: p.patches, row: p.pixels}, b: matrices{x: w, row: p.dim}, c: matrices{x: y, row: p.dim}}

@@ -111,7 +111,9 @@ func Finite(x []float32) bool {
 
 // describe says what is wrong with x: "has 3 NaN and 1 Inf among 640 elements, the first at 12".
 func describe(x []float32) string {
-	nan, inf, first := 0, 0, -1
+	nan := 0
+	inf := 0
+	first := -1
 	for i, v := range x {
 		switch f := float64(v); {
 		case math.IsNaN(f):

@@ -98,7 +98,9 @@ type layerNorm struct {
 // Do normalises row by row.
 func (l *layerNorm) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	in := inputs{values: values}
-	x, gamma, beta := in.at(0, l.rows*l.cols), in.at(1, l.cols), in.at(2, l.cols)
+	x := in.at(0, l.rows*l.cols)
+	gamma := in.at(1, l.cols)
+	beta := in.at(2, l.cols)
 	if in.err != nil {
 		return nil, l.errMismatch(in.err)
 	}
@@ -142,7 +144,9 @@ type layerNormGrad struct {
 // the carried gradients to dx.
 func (g *layerNormGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	l, in := g.fwd, inputs{values: values}
-	dy, x, gamma := in.at(0, l.rows*l.cols), in.at(1, l.rows*l.cols), in.at(2, l.cols)
+	dy := in.at(0, l.rows*l.cols)
+	x := in.at(1, l.rows*l.cols)
+	gamma := in.at(2, l.cols)
 	residuals := make([][]float32, len(l.carried))
 	for i, c := range l.carried {
 		residuals[i] = in.at(4+i, l.rows/c.every*l.cols)

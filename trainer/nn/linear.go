@@ -128,7 +128,9 @@ type linear struct {
 // Do computes the matrix product, and then the options on each of its rows.
 func (l *linear) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	in := inputs{values: values}
-	x, w, b := in.at(0, l.rows*l.in), in.at(1, l.in*l.out), in.at(2, l.out)
+	x := in.at(0, l.rows*l.in)
+	w := in.at(1, l.in*l.out)
+	b := in.at(2, l.out)
 	var residual []float32
 	if l.every > 0 {
 		residual = in.at(3, l.rows*l.every*l.out)
@@ -221,7 +223,9 @@ type linearGrad struct {
 // Do computes dz, the gradient at x·W + b, then dW = xᵀ·dz, db = Σ dz, dx = dz·Wᵀ.
 func (g *linearGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	l, in := g.fwd, inputs{values: values}
-	dy, x, w := in.at(0, l.rows*l.out), in.at(1, l.rows*l.in), in.at(2, l.in*l.out)
+	dy := in.at(0, l.rows*l.out)
+	x := in.at(1, l.rows*l.in)
+	w := in.at(2, l.in*l.out)
 	if in.err != nil {
 		return nil, g.errMismatch(in.err)
 	}

@@ -67,7 +67,9 @@ func (w *Workspace) acquire(n int) []float32 {
 	defer w.mu.Unlock()
 	best := -1 // the smallest that is long enough, or else any
 	for i, x := range w.free {
-		if best < 0 || len(x) >= n && (len(w.free[best]) < n || len(x) < len(w.free[best])) {
+		if best < 0 {
+			best = i
+		} else if len(x) >= n && (len(w.free[best]) < n || len(x) < len(w.free[best])) {
 			best = i
 		}
 	}

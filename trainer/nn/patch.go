@@ -87,7 +87,9 @@ func (p *patchEmbed) gather(images []float32, i int) {
 func (p *patchEmbed) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	in := inputs{values: values}
 	images, w := in.at(0, p.batch*p.channels*p.height*p.width), in.at(1, p.pixels*p.dim)
-	b, class, position := in.at(2, p.dim), in.at(3, p.dim), in.at(4, p.tokens*p.dim)
+	b := in.at(2, p.dim)
+	class := in.at(3, p.dim)
+	position := in.at(4, p.tokens*p.dim)
 	if in.err != nil {
 		return nil, p.errMismatch(in.err)
 	}

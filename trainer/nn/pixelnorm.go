@@ -73,7 +73,9 @@ type pixelNormGrad struct {
 func (g *pixelNormGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	p, in := g.fwd, inputs{values: values}
 	n := p.rows * p.cols
-	dy, x, y := in.at(0, n), in.at(1, n), in.at(2, n)
+	dy := in.at(0, n)
+	x := in.at(1, n)
+	y := in.at(2, n)
 	if in.err != nil {
 		return nil, g.errMismatch(in.err)
 	}

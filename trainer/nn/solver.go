@@ -108,7 +108,11 @@ func (a *Adam) Step(weights []*Trainable) error {
 		if len(a.m[i]) != len(w) {
 			return fmt.Errorf("adam: weight %d has %d elements, but had %d in the first step", i, len(w), len(a.m[i]))
 		}
-		rate, beta1, beta2, eps, decay := float32(a.LearningRate), float32(a.Beta1), float32(a.Beta2), float32(a.Epsilon), float32(a.WeightDecay)
+		rate := float32(a.LearningRate)
+		beta1 := float32(a.Beta1)
+		beta2 := float32(a.Beta2)
+		eps := float32(a.Epsilon)
+		decay := float32(a.WeightDecay)
 		if deferred := weight.deferred(); deferred != nil {
 			deferred.adam(w, a.m[i], a.v[i], kernel.AdamConstants(rate, beta1, beta2, eps, decay, a.step))
 			continue

@@ -78,7 +78,7 @@ func (w *window) fineLen() int      { return w.fineH * w.fineW * w.fineC }
 // image exactly, or is a single pixel. The layer is a plain matrix product then.
 func (w *window) direct() bool {
 	covers := w.pad == 0 && w.kernel == w.fineH && w.kernel == w.fineW
-	return covers || w.kernel == 1 && w.stride == 1
+	return covers || (w.kernel == 1 && w.stride == 1)
 }
 
 // Columns are made for as many images at a time as fill columnElements. But each matrix

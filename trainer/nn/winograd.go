@@ -39,7 +39,9 @@ func (w *window) usesWinograd() bool {
 	if w.pad != 1 || min(w.fineC, w.coarseC) < winogradChannels {
 		return false
 	}
-	return w.kernel == 3 && w.stride == 1 || w.kernel == 4 && w.stride == 2 && w.fineH == 2*w.coarseH && w.fineW == 2*w.coarseW
+	keepsSize := w.kernel == 3 && w.stride == 1
+	halvesSize := w.kernel == 4 && w.stride == 2 && w.fineH == 2*w.coarseH && w.fineW == 2*w.coarseW
+	return keepsSize || halvesSize
 }
 
 // winograd takes large tiles where they save products. At the edges of small images a part of a large tile is wasted.
@@ -243,7 +245,8 @@ func (w *winogradWindow) clearOverlap(patch [][]float32, hasAbove, hasLeft bool)
 	side, overlap := w.tile.Side(), w.tile.Overlap()
 	for i, pixel := range patch {
 		top, left := i/side < overlap, i%side < overlap
-		if set := top && hasAbove || left && hasLeft; (top || left) && !set {
+		isSet := (top && hasAbove) || (left && hasLeft)
+		if (top || left) && !isSet {
 			clear(pixel)
 		}
 	}
@@ -252,7 +255,9 @@ func (w *winogradWindow) clearOverlap(patch [][]float32, hasAbove, hasLeft bool)
 // patch sets p to the pixels of a phase that lie under a tile. outside stands for each pixel outside of the image.
 func (w *winogradWindow) patch(p [][]float32, fine, outside []float32, tile, phase int) {
 	image, ty, tx := w.place(tile)
-	pixels, side, c := fine[image*w.fineLen():][:w.fineLen()], w.tile.Side(), w.fineC
+	pixels := fine[image*w.fineLen():][:w.fineLen()]
+	side := w.tile.Side()
+	c := w.fineC
 	ky, kx := w.firstTap(phase)
 	for j := range side {
 		y := w.stride*(int(w.tile)*ty+j) - w.pad + ky
@@ -318,7 +323,9 @@ func (w *winogradWindow) filters(weights []float32, lo, hi int, f func(lo, hi in
 
 // packWeights returns the points U_p of the weights, or their transposes, packed for products and size elements apart.
 func (w *winogradWindow) packWeights(weights []float32, transpose bool) (packed []float32, size int) {
-	n, k, cols := w.phased(), w.phased(), w.coarseC
+	n := w.phased()
+	k := w.phased()
+	cols := w.coarseC
 	if transpose {
 		k = cols
 	} else {

@@ -85,7 +85,7 @@ func (r *CheckpointReader) Last() (last Checkpoint, ok bool, err error) {
 			continue // the reader of the points reports the bad line
 		}
 		name, is := parseCheckpoint(fields)
-		if !is || r.Named && name == WholeFolder {
+		if !is || (r.Named && name == WholeFolder) {
 			continue
 		}
 		r.Named = name != WholeFolder

@@ -48,7 +48,8 @@ func fromUTF16(b []byte, low int) (text []byte, ok bool) {
 		}
 		units = append(units, unit)
 	}
-	if 2*latin < len(units) || len(b) == 1 && b[0] != 0 {
+	hasExtraByte := len(b) == 1 && b[0] != 0
+	if 2*latin < len(units) || hasExtraByte {
 		return nil, false
 	}
 	text = make([]byte, 0, len(units))

@@ -71,7 +71,8 @@ func StreamedLines(r io.Reader) *Lines {
 func (l *Lines) Next() (line []byte, restarted bool, err error) {
 	for {
 		i := indexAny(l.buf[l.seen:], l.ends)
-		if l.pieces && (i < 0 && len(l.buf) >= maxPiece || l.seen+i >= maxPiece) {
+		isLong := l.seen+i >= maxPiece || (i < 0 && len(l.buf) >= maxPiece)
+		if l.pieces && isLong {
 			line, err := l.take(pieceOf(l.buf[:maxPiece]), 0)
 			return line, restarted, err
 		}

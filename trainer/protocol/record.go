@@ -91,7 +91,9 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 		r.Error = rawText(raw)
 	}
 	if raw := fields["suggest"]; isSuggestion(raw) {
-		flat, understood, r.Suggest = false, true, strings.ToValidUTF8(string(raw), "\uFFFD")
+		flat = false
+		understood = true
+		r.Suggest = strings.ToValidUTF8(string(raw), "\uFFFD")
 	}
 	if raw, ok := fields["progress"]; ok {
 		understood = true
@@ -139,7 +141,8 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 	values = flatten(values, flat)
 	names := make([]string, 0, len(values))
 	for name := range values {
-		if !flat || !reserved(name) && !(checkpoint && name == "checkpoint") {
+		isProtocolKey := reserved(name) || (checkpoint && name == "checkpoint")
+		if !flat || !isProtocolKey {
 			names = append(names, name)
 		}
 	}

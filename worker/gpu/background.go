@@ -103,9 +103,10 @@ func (r Reading) foreign(id string, trials []Trial) (list []Process) {
 
 // harmless separates the processes that are no reason to wait: small ones on a quiet device, and those that wait for this worker.
 func (d Device) harmless(all []Process, hasTrial bool) (harmless, rest []Process) {
-	isQuiet := hasTrial || d.Use != nil && *d.Use < desktopUse
+	isQuiet := hasTrial || (d.Use != nil && *d.Use < desktopUse)
 	for _, p := range all {
-		if !d.Exclusive && (isQuiet && p.Memory < maxContext || isAncestor(p.PID)) {
+		isIdleContext := isQuiet && p.Memory < maxContext
+		if !d.Exclusive && (isIdleContext || isAncestor(p.PID)) {
 			harmless = append(harmless, p)
 		} else {
 			rest = append(rest, p)
@@ -152,7 +153,7 @@ func (b *Background) Unused(r Reading, t Trial, trials []Trial) bool {
 		if !t.holds(p.GPU) {
 			continue
 		}
-		if owner, seen := ownerOf(p.PID, trials); !seen || owner != nil && owner.Report == t.Report {
+		if owner, seen := ownerOf(p.PID, trials); !seen || (owner != nil && owner.Report == t.Report) {
 			return false
 		}
 	}

@@ -58,7 +58,8 @@ func (s Set) stranger(d Device, r Reading, trials []Trial, present map[string]bo
 	}
 	listed := false // the driver lists a compute process that cannot be inspected
 	for _, p := range r.Processes {
-		if p.GPU != d.ID || p.Memory > 0 && p.Memory < negligible {
+		isNegligible := p.Memory > 0 && p.Memory < negligible
+		if p.GPU != d.ID || isNegligible {
 			continue
 		}
 		owner, seen := ownerOf(p.PID, trials)

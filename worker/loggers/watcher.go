@@ -202,7 +202,7 @@ func (w *Watcher) End(of Trial, untouched bool) (reported bool, doubt string) {
 	w.prepare()
 	t := w.trials[of.Key]
 	w.mu.Unlock()
-	if time.Since(of.Began) < young && (untouched || !changed(exec.ArtifactDir(of.Dir), of.Began) && !fileio.IsDir(runsFolder(of.Dir))) {
+	if time.Since(of.Began) < young && (untouched || !of.mayHaveLogged()) {
 		w.forget(of.Key)
 		return false, ""
 	}
@@ -229,6 +229,11 @@ func (w *Watcher) End(of Trial, untouched bool) (reported bool, doubt string) {
 			"hint: let each trial write to its own directory, such as ${artifacts}, or list the log directory under outputs in the sweep file", t.doubtful)
 	}
 	return t.reported, doubt
+}
+
+// mayHaveLogged reports whether a logger may have written to the attempt's own directories.
+func (t Trial) mayHaveLogged() bool {
+	return changed(exec.ArtifactDir(t.Dir), t.Began) || fileio.IsDir(runsFolder(t.Dir))
 }
 
 // forget removes a trial, and the files that no running trial could take for its own.

@@ -155,7 +155,8 @@ func (a *artifacts) inherit(v *version) error {
 	}
 	for name, entry := range manifest.Contents {
 		from := a.byID(entry.Birth)
-		if entry.Ref != "" || from == nil || from.Number == v.Number && from.Name == v.Name {
+		isInherited := from != nil && (from.Number != v.Number || from.Name != v.Name)
+		if entry.Ref != "" || !isInherited {
 			continue
 		}
 		f, err := os.OpenInRoot(a.dir, path.Join(from.folder(), name))

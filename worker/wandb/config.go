@@ -49,7 +49,9 @@ func appendYAML(b []byte, v any) []byte {
 	}
 	text := string(b[from:])
 	b = b[:from]
-	quoted, escaped, point := false, false, false
+	quoted := false
+	escaped := false
+	point := false
 	last := rune(0)
 	for _, r := range text {
 		switch {
@@ -71,7 +73,7 @@ func appendYAML(b []byte, v any) []byte {
 			quoted = !quoted
 		}
 		if !quoted {
-			point = r == '.' || point && r != ','
+			point = r == '.' || (point && r != ',')
 		}
 		last = r
 	}

@@ -37,7 +37,7 @@ func NeedsReading(path, key, dir string) (needs, known bool) {
 		for _, it := range r.Items {
 			if it.Path[0] == markKey {
 				found := strings.Trim(string(it.Value), `"`)
-				needs = found == mark(key, false) || isOffline(path) && found == mark(key, true)
+				needs = found == mark(key, false) || (isOffline(path) && found == mark(key, true))
 			}
 		}
 		return errEnough

@@ -91,7 +91,8 @@ func (s source) mirrored(at, sum string) (source, error) {
 	if err != nil {
 		return s, fmt.Errorf("fetch %s: %w", s.set, err)
 	}
-	if u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	if !isHTTP || u.Host == "" {
 		return s, fmt.Errorf("fetch %s: %q is not an http or https URL", s.set, at)
 	}
 	s.base = at

@@ -23,7 +23,7 @@ func PackB(dst []float32, transB bool, k, n, lo, hi int, b []float32, ldb int) {
 	if lo < 0 || hi < lo || hi > rows || len(dst) < s.packedLen(k, n) {
 		panic(fmt.Sprintf("kernel.PackB: rows %d to %d of %d, into %d elements", lo, hi, rows, len(dst)))
 	}
-	if transB && (lo%s.packUnit != 0 || hi != n && hi%s.packUnit != 0) {
+	if transB && (lo%s.packUnit != 0 || (hi != n && hi%s.packUnit != 0)) {
 		panic(fmt.Sprintf("kernel.PackB: rows %d to %d of a transposed matrix do not start and end at multiples of %d", lo, hi, s.packUnit))
 	}
 	checkMatrix("B", b, hi-lo, cols, ldb)

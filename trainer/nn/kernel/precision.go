@@ -37,7 +37,7 @@ func SetPrecision(p Precision) error {
 	switch {
 	case p == Float32 && s.products != nil:
 		active.Store(s.products)
-	case p == Float32 || p == BF16 && s.products != nil:
+	case p == Float32 || (p == BF16 && s.products != nil):
 	case p != BF16:
 		return fmt.Errorf("%s: CPUs compute in %s or %s", p, Float32, BF16)
 	default:
