@@ -137,22 +137,9 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 	if bad {
 		warnings = append(warnings, "step is not an integer")
 	}
-	at := timeOf(fields)
 	values = flatten(values, flat)
-	names := make([]string, 0, len(values))
-	for name := range values {
-		isProtocolKey := reserved(name) || (checkpoint && name == "checkpoint")
-		if !flat || !isProtocolKey {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names) // map iteration has no fixed order
-	epoch, hasEpoch := 0.0, false
-	if raw := fields["at_epoch"]; r.Printed && raw != nil {
-		epoch, hasEpoch = rawNumber(raw)
-	}
-	lineEpoch := lineEpochOf(fields, r.Printed)
-	for _, name := range names {
+	point := pointAttributes(fields, flat, r.Printed)
+	for _, name := range metricNames(values, flat, checkpoint) {
 		v, ok := rawNumber(values[name])
 		switch {
 		case !ok:
@@ -162,13 +149,9 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 		case name == "" || len(name) > MaxName:
 			warnings = append(warnings, fmt.Sprintf("%.40q cannot be a metric's name", name))
 		default:
-			r.Points = append(r.Points, Point{
-				Metric: name, Step: count.Take(name, step, known), Value: v, Time: at, HasEpoch: hasEpoch, Epoch: epoch, LineEpoch: lineEpoch,
-				Partial: r.Printed && string(fields["partial"]) == "true",
-				Anew:    r.Printed && string(fields[anewKey]) == "true",
-				Rewound: r.Printed && string(fields["rewound"]) == "true",
-				Result:  !flat && string(fields["result"]) == "true",
-			})
+			point.Metric, point.Value = name, v
+			point.Step = count.Take(name, step, known)
+			r.Points = append(r.Points, point)
 		}
 	}
 	switch {
@@ -183,6 +166,31 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 	}
 	r.Warning = strings.Join(warnings, "; ")
 	return r, nil
+}
+
+// metricNames returns the sorted names of the values that are metrics. On a flat line, the protocol's own keys are not.
+func metricNames(values map[string]json.RawMessage, flat, hasCheckpoint bool) []string {
+	names := make([]string, 0, len(values))
+	for name := range values {
+		isProtocolKey := reserved(name) || (hasCheckpoint && name == "checkpoint")
+		if !flat || !isProtocolKey {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names) // map iteration has no fixed order
+	return names
+}
+
+// pointAttributes returns a point with the attributes that all points of a line share.
+func pointAttributes(fields map[string]json.RawMessage, flat, isPrinted bool) Point {
+	p := Point{Time: timeOf(fields), LineEpoch: lineEpochOf(fields, isPrinted), Result: !flat && string(fields["result"]) == "true"}
+	if isPrinted {
+		p.Epoch, p.HasEpoch = rawNumber(fields["at_epoch"])
+		p.Partial = string(fields["partial"]) == "true"
+		p.Anew = string(fields[anewKey]) == "true"
+		p.Rewound = string(fields["rewound"]) == "true"
+	}
+	return p
 }
 
 // isSuggestion reports whether raw is an object with a name and a value. Any other object has nested metrics.

@@ -196,28 +196,9 @@ func (a *artifacts) answer(name string, q query, project object, to func(parts .
 	case name == "CreateArtifactFiles":
 		return object{"createArtifactFiles": object{"files": a.uploads(q.list("artifactFiles"), to)}}, nil
 	case name == "ClientIDMapping":
-		found, _ := filepath.Glob(filepath.Join(a.dir, "*", "v*.json")) // the pattern is a good one
-		for _, file := range found {
-			for _, v := range a.versions(filepath.Base(filepath.Dir(file))) {
-				if v.Client == q.text("clientID") {
-					return object{"clientIDMapping": object{"serverID": v.id()}}, nil
-				}
-			}
-		}
-		return nil, nil
+		return a.answerIDMapping(q), nil
 	case strings.HasPrefix(name, "ArtifactMembership"), strings.HasPrefix(name, "GetArtifactMembership"), name == "ArtifactType", name == "ArtifactByName":
-		wanted := q.text("name")
-		if collection := q.text("collection"); collection != "" {
-			wanted = collection + ":" + q.text("alias")
-		}
-		of := object{"artifact": nil, "artifactCollectionMembership": nil, "artifactCollection": nil}
-		maps.Copy(of, project)
-		v = a.byName(wanted)
-		if v != nil {
-			of["artifact"], of["artifactCollectionMembership"] = view(v), member(view(v))
-			of["artifactCollection"] = object{"__typename": "ArtifactSequence", "name": v.Name, "artifactMembership": member(view(v))}
-		}
-		return object{"project": of}, nil
+		return a.answerByName(q, project, view), nil
 	case v == nil:
 		return nil, nil
 	case name == "CreateArtifactManifest":
@@ -243,6 +224,35 @@ func (a *artifacts) answer(name string, q query, project object, to func(parts .
 		return object{"artifact": view(v)}, nil
 	}
 	return nil, nil
+}
+
+// answerIDMapping answers a query for the server's ID of a version. It returns nil if no version has the client's ID.
+func (a *artifacts) answerIDMapping(q query) object {
+	found, _ := filepath.Glob(filepath.Join(a.dir, "*", "v*.json")) // the pattern is a good one
+	for _, file := range found {
+		for _, v := range a.versions(filepath.Base(filepath.Dir(file))) {
+			if v.Client == q.text("clientID") {
+				return object{"clientIDMapping": object{"serverID": v.id()}}
+			}
+		}
+	}
+	return nil
+}
+
+// answerByName answers a query that identifies a version by its name and alias.
+func (a *artifacts) answerByName(q query, project object, view func(*version) object) object {
+	wanted := q.text("name")
+	if collection := q.text("collection"); collection != "" {
+		wanted = collection + ":" + q.text("alias")
+	}
+	result := object{"artifact": nil, "artifactCollectionMembership": nil, "artifactCollection": nil}
+	maps.Copy(result, project)
+	v := a.byName(wanted)
+	if v != nil {
+		result["artifact"], result["artifactCollectionMembership"] = view(v), member(view(v))
+		result["artifactCollection"] = object{"__typename": "ArtifactSequence", "name": v.Name, "artifactMembership": member(view(v))}
+	}
+	return object{"project": result}
 }
 
 // uploads says where the client may send files of versions.
