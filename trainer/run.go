@@ -1,6 +1,7 @@
 package trainer
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"os"
@@ -43,10 +44,7 @@ func (l *Loop) Keep(o Options, identity checkpoint.Identity, restore func(*check
 	if o.CheckpointDir == "" {
 		return nil
 	}
-	log := o.Log
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
+	log := cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	identity = o.withDevice(identity)
 	folder := &checkpoint.Folder{Path: o.CheckpointDir, Identity: identity, Adjusted: append([]string{deviceKey}, o.Adjusted...)}
 	saved, skipped, err := folder.Latest()

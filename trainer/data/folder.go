@@ -1,9 +1,11 @@
 package data
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
+	"slices"
 )
 
 const (
@@ -21,10 +23,7 @@ func openFolder(ctx context.Context, root string, opts Options) (*Dataset, error
 	if err != nil {
 		return nil, err
 	}
-	size := opts.Size
-	if size == 0 {
-		size = folderSize
-	}
+	size := cmp.Or(opts.Size, folderSize)
 	d := &Dataset{Name: folderPrefix + root, Classes: folder.classes, Channels: folderChannels, Height: size, Width: size, Notes: folder.notes, class: opts.Class}
 	if opts.Class != "" {
 		if err := folder.filterClass(opts.Class); err != nil {
@@ -69,7 +68,7 @@ func readImages(ctx context.Context, files fileList, size int, crop Crop) (Split
 // check adds notes about images that cannot be read, if finding them is fast. They are not an error: a trial that does
 // not use them can run.
 func (f *imageFolder) check(ctx context.Context) error {
-	paths := append(append([]string(nil), f.train.paths...), f.test.paths...)
+	paths := slices.Concat(f.train.paths, f.test.paths)
 	read := func(name string) error {
 		_, err := decode(name)
 		return err

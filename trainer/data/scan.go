@@ -1,6 +1,7 @@
 package data
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"image"
@@ -93,10 +94,7 @@ func scanFolder(root string) (*imageFolder, error) {
 	if err != nil {
 		return nil, err
 	}
-	dir := splits.train
-	if dir == "" {
-		dir = root
-	}
+	dir := cmp.Or(splits.train, root)
 	train, err := l.classes(dir)
 	if err != nil {
 		return nil, err
@@ -182,10 +180,8 @@ func (f *imageFolder) findTest(l *lister, train *classFolders, s splits) error {
 		default:
 			f.test, err = test.relabel(train)
 		}
-		if err != nil && first == nil {
-			first = err
-		}
 		if err != nil {
+			first = cmp.Or(first, err)
 			s.other = append(s.other, dir)
 		}
 	}

@@ -1,6 +1,9 @@
 package data
 
-import "context"
+import (
+	"cmp"
+	"context"
+)
 
 // The sizes of the synthetic set. shapesTrain, shapesTest and shapesSize are defaults.
 const (
@@ -17,18 +20,9 @@ const (
 // in every class, and each shape covers the same area. So the mean colour of an image, its contrast and its
 // histogram do not reveal its class.
 func openShapes(ctx context.Context, _ string, opts Options) (*Dataset, error) {
-	size := opts.Size
-	train := opts.Train
-	test := opts.Test
-	if size == 0 {
-		size = shapesSize
-	}
-	if train == 0 {
-		train = shapesTrain
-	}
-	if test == 0 {
-		test = shapesTest
-	}
+	size := cmp.Or(opts.Size, shapesSize)
+	train := cmp.Or(opts.Train, shapesTrain)
+	test := cmp.Or(opts.Test, shapesTest)
 	if size < shapesMinSize || size > shapesMaxSize {
 		return nil, noSize("shapes", size, shapesMinSize, shapesMaxSize)
 	}

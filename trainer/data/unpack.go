@@ -1,6 +1,7 @@
 package data
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"time"
@@ -60,8 +61,5 @@ func (c cifarReader) writeFile(name string, d *Dataset, file int) error {
 	if err == nil {
 		err = f.Sync()
 	}
-	if closing := f.Close(); err == nil {
-		err = closing
-	}
-	return err
+	return cmp.Or(err, f.Close())
 }

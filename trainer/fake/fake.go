@@ -27,6 +27,7 @@
 package fake
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -281,10 +282,7 @@ func writeGarbage(path string, n int) error {
 			break
 		}
 	}
-	if cerr := f.Close(); err == nil {
-		err = cerr
-	}
-	if err != nil {
+	if err := cmp.Or(err, f.Close()); err != nil {
 		return fmt.Errorf("write garbage: %w", err)
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -159,7 +160,7 @@ func (s *Session) Report(step int64, metrics map[string]float64) error {
 	b = append(b, `,"time":"`...)
 	b = time.Now().UTC().AppendFormat(b, time.RFC3339Nano)
 	b = append(b, `","metrics":{`...)
-	for i, name := range sortedNames(metrics) {
+	for i, name := range slices.Sorted(maps.Keys(metrics)) {
 		if i > 0 {
 			b = append(b, ',')
 		}
@@ -174,7 +175,7 @@ func (s *Session) Report(step int64, metrics map[string]float64) error {
 // them. Package scrape cannot find names that hold spaces or equals signs.
 func (s *Session) Print(step int64, metrics map[string]float64) error {
 	b := strconv.AppendInt([]byte("step="), step, 10)
-	for _, name := range sortedNames(metrics) {
+	for _, name := range slices.Sorted(maps.Keys(metrics)) {
 		b = append(append(append(b, ' '), name...), '=')
 		b = strconv.AppendFloat(b, metrics[name], 'g', -1, 64)
 	}
@@ -271,15 +272,6 @@ func (s *Session) append(line []byte) error {
 		return fmt.Errorf("write to the report file: %w", err)
 	}
 	return nil
-}
-
-func sortedNames(metrics map[string]float64) []string {
-	names := make([]string, 0, len(metrics))
-	for name := range metrics {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
 }
 
 // appendString appends s as a JSON string.

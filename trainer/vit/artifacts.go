@@ -1,10 +1,12 @@
 package vit
 
 import (
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -69,11 +71,7 @@ func writeConfusion(path string, classes []string, counts [][]int) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if cerr := f.Close(); err == nil {
-			err = cerr
-		}
-	}()
+	defer func() { err = cmp.Or(err, f.Close()) }()
 	w := csv.NewWriter(f)
 	row := []string{"true \\ predicted"}
 	for predicted := range counts[0] {
@@ -183,10 +181,7 @@ func drawAttention(m *Model, d *data.Dataset) (*picture.Canvas, error) {
 		canvas.Text(margin, y+attentionSide+3+line, "seen as "+className(d.Classes, predicted[k]), picture.Grey)
 		for i, l := range layers {
 			values := m.attention(l, k)
-			top := values[0]
-			for _, v := range values {
-				top = max(top, v)
-			}
+			top := slices.Max(values)
 			x := margin + (1+i)*(attentionSide+margin)
 			canvas.Text(x, y+attentionSide+3, fmt.Sprintf("top %.1f %%", 100*top), picture.Grey)
 			for j := range values {

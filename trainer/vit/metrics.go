@@ -1,6 +1,7 @@
 package vit
 
 import (
+	"cmp"
 	"fmt"
 
 	"swath/trainer"
@@ -20,10 +21,7 @@ func Metrics() []trainer.Metric {
 			if !v.Bool("probe_layers") {
 				return nil
 			}
-			layers := v.Int("class_token_layer")
-			if layers == 0 {
-				layers = v.Int("encoder_layers")
-			}
+			layers := cmp.Or(v.Int("class_token_layer"), v.Int("encoder_layers"))
 			var names []string
 			for l := range layers {
 				names = append(names, layerAccuracy(l+1))

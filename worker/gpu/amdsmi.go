@@ -1,6 +1,7 @@
 package gpu
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -139,10 +140,7 @@ func parseAMDSMI(static, list, metric, process string) (Reading, error) {
 	}
 	at := map[int]int{}
 	for i, g := range gpus {
-		id := rocrID(g.ASIC.Serial)
-		if id == "" {
-			id = strconv.Itoa(i)
-		}
+		id := cmp.Or(rocrID(g.ASIC.Serial), strconv.Itoa(i))
 		at[g.GPU] = i
 		r.Devices = append(r.Devices, Device{
 			GPU:  sweeps.GPU{ID: id, Index: i, Model: known(g.ASIC.Name), Memory: int64(g.VRAM.Size)},

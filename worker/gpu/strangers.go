@@ -2,6 +2,7 @@ package gpu
 
 import (
 	"fmt"
+	"slices"
 
 	"swath/internal/bytesize"
 	"swath/sweeps"
@@ -16,12 +17,7 @@ type Trial struct {
 }
 
 func (t Trial) holds(id string) bool {
-	for _, s := range t.GPUs {
-		if s.GPU == id {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(t.GPUs, func(s sweeps.GPUShare) bool { return s.GPU == id })
 }
 
 // negligible is how much of a device's memory a process may use without being counted.
@@ -37,20 +33,17 @@ const negligible = 100 << 20
 // utilization decide; see hidden.go.
 func (s Set) Strangers(r Reading, trials []Trial) map[string]string {
 	busy := map[string]string{}
-	present := map[string]bool{}
-	for _, d := range r.Devices {
-		present[d.ID] = true
-	}
+
 	for _, d := range s.Devices {
-		if why := s.stranger(d, r, trials, present); why != "" {
+		if why := s.stranger(d, r, trials); why != "" {
 			busy[d.ID] = why
 		}
 	}
 	return busy
 }
 
-func (s Set) stranger(d Device, r Reading, trials []Trial, present map[string]bool) string {
-	if !present[d.ID] {
+func (s Set) stranger(d Device, r Reading, trials []Trial) string {
+	if !slices.ContainsFunc(r.Devices, func(now Device) bool { return now.ID == d.ID }) {
 		return "the driver no longer lists it"
 	}
 	if s.Assigned {

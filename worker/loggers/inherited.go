@@ -1,6 +1,7 @@
 package loggers
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"path/filepath"
@@ -52,10 +53,7 @@ func (t *trial) inheritedCurves() map[string][]protocol.Point {
 
 // byCreation orders event files by the time in their names.
 func byCreation(a, b string) int {
-	if order := strings.Compare(filepath.Base(a), filepath.Base(b)); order != 0 {
-		return order
-	}
-	return strings.Compare(a, b)
+	return cmp.Or(strings.Compare(filepath.Base(a), filepath.Base(b)), strings.Compare(a, b))
 }
 
 // findMissing finds the inherited values that follow the last one of their metric in the report.

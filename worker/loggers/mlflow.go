@@ -2,6 +2,7 @@ package loggers
 
 import (
 	"bytes"
+	"cmp"
 	"io/fs"
 	"math"
 	"net/url"
@@ -54,7 +55,7 @@ func (t *trial) takeRuns() {
 		return st.ModTime().UnixNano()
 	}
 	if len(found) > 1 {
-		slices.SortStableFunc(found, func(a, b string) int { return int(min(1, max(-1, began(a)-began(b)))) })
+		slices.SortStableFunc(found, func(a, b string) int { return cmp.Compare(began(a), began(b)) })
 	}
 	for _, dir := range found {
 		_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error { // a run may be removed meanwhile

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"swath/trainer/protocol"
@@ -67,7 +68,7 @@ func (f *file) readFragment() (values []value, next int64, err error) {
 			values = append(values, value{p, record.Run + "/" + record.ID})
 		})
 	}
-	slices.SortStableFunc(values, func(a, b value) int { return bytes.Compare([]byte(a.Metric), []byte(b.Metric)) })
+	slices.SortStableFunc(values, func(a, b value) int { return strings.Compare(a.Metric, b.Metric) })
 	return values, f.Offset + 1, nil
 }
 

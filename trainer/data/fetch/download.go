@@ -1,6 +1,7 @@
 package fetch
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -47,20 +48,14 @@ type download struct {
 
 func newDownload(from, path string, f file, opts Options, progress *tally) *download {
 	d := &download{
-		url: from, path: path, file: f, client: opts.Client, pause: opts.Pause, silence: opts.Silence,
+		url: from, path: path, file: f,
+		client:   cmp.Or(opts.Client, &http.Client{}),
+		pause:    cmp.Or(opts.Pause, defaultPause),
+		silence:  cmp.Or(opts.Silence, defaultSilence),
 		progress: progress, space: opts.Space, total: -1,
 	}
 	if d.space == nil {
 		d.space = func(string) (free, total int64, known bool) { return 0, 0, false }
-	}
-	if d.client == nil {
-		d.client = &http.Client{}
-	}
-	if d.pause == 0 {
-		d.pause = defaultPause
-	}
-	if d.silence == 0 {
-		d.silence = defaultSilence
 	}
 	return d
 }

@@ -3,6 +3,7 @@ package fetch
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -71,7 +72,7 @@ func find(set string) (source, error) {
 
 // mirrored returns the source with the caller's URL and checksum.
 func (s source) mirrored(at, sum string) (source, error) {
-	s.files = append([]file(nil), s.files...)
+	s.files = slices.Clone(s.files)
 	if sum != "" {
 		if len(s.files) != 1 {
 			return s, fmt.Errorf("fetch %s: a checksum requires a dataset of one file, but this dataset has %d files", s.set, len(s.files))

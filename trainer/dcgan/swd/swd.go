@@ -1,6 +1,7 @@
 package swd
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -68,12 +69,8 @@ type Reference struct {
 
 // NewReference prepares a set of images. They must not be smaller than a patch.
 func NewReference(images Images, o Options) (*Reference, error) {
-	if o.Patches == 0 {
-		o.Patches = 64
-	}
-	if o.Directions == 0 {
-		o.Directions = 128
-	}
+	o.Patches = cmp.Or(o.Patches, 64)
+	o.Directions = cmp.Or(o.Directions, 128)
 	if o.Patches < 0 || o.Directions < 0 {
 		return nil, fmt.Errorf("%d patches and %d directions: want at least 1 each", o.Patches, o.Directions)
 	}
