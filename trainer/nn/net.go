@@ -184,7 +184,7 @@ type Trainable struct {
 	grad *gorgonia.Node
 	sum  []float32 // of the gradients of several runs; nil without [Trainable.Accumulate]
 
-	deferrable *linearGrad // computes the gradient, if that can be deferred; see deferred.go
+	deferrable *linearGrad // computes the gradient, if that can be deferred; see deferredgradient.go
 }
 
 // Name returns the weight's name.

@@ -17,5 +17,5 @@
 //     off the bus, and CUDA_VISIBLE_DEVICES means the same to every program.
 //   - A GPU that is divided (MIG) is several devices, and not one itself.
 //   - A stranger is a process on a device that belongs to no trial that was given the
-//     device; see strangers.go.
+//     device; see busydevices.go.
 package gpu

@@ -27,7 +27,7 @@
 // # Rules
 //
 //   - The values do not count for metrics that the program reports. Package scrape chooses between them and printed values.
-//   - The event files of a resumed attempt continue the metrics of earlier attempts: see inherited.go.
+//   - The event files of a resumed attempt continue the metrics of earlier attempts: see inheritedfiles.go.
 //   - How far the files were read is kept in the attempt's directory, for the next agent.
 //   - Short trials cost nothing: the watcher looks only at trials that have run for a moment.
 package loggers

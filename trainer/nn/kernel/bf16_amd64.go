@@ -200,7 +200,7 @@ func tileSizes(rows, cols int) (s [64]uint8) {
 	return s
 }
 
-// The functions of packed.go: op(B) is packed whole.
+// The functions of packedmatrix.go: op(B) is packed whole.
 
 func tilesLen(k, n int) int { return ceilDiv(n, tileSide) * stripLen(k) }
 

@@ -26,7 +26,7 @@ type set struct {
 	// in other sets.
 	products *set
 
-	// See packed.go.
+	// See packedmatrix.go.
 	packUnit   int
 	packedLen  func(k, n int) int
 	packB      func(dst []float32, transB bool, k, n, lo, hi int, b []float32, ldb int)

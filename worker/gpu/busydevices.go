@@ -30,7 +30,7 @@ const negligible = 100 << 20
 // trial's process, or if it has the trial's environment. On a device that the trial was not
 // given, the process is a stranger. So a trial that asked for no GPU and uses one counts as
 // a stranger. Where processes cannot be seen, as in many containers, the device's memory and
-// utilization decide; see hidden.go.
+// utilization decide; see hiddenjobs.go.
 func (s Set) Strangers(r Reading, trials []Trial) map[string]string {
 	busy := map[string]string{}
 
