@@ -14,7 +14,7 @@ import (
 func CheckData(set data.Set, o data.Options, batch int) []error {
 	var errs []error
 	for _, err := range set.Check(o) {
-		errs = append(errs, withParameter(err))
+		errs = append(errs, prefixWithParamName(err))
 	}
 	if images, _ := set.Images(o); len(errs) == 0 && images > 0 {
 		if err := CheckBatch(batch, images); err != nil {
@@ -39,13 +39,13 @@ func OpenData(ctx context.Context, dataset, dir string, o data.Options) (*data.D
 	d, err := data.Open(ctx, dataset, dir, o)
 	var request *data.RequestError
 	if errors.As(err, &request) {
-		return nil, fmt.Errorf("%w: %w", protocol.ErrSpec, withParameter(request))
+		return nil, fmt.Errorf("%w: %w", protocol.ErrSpec, prefixWithParamName(request))
 	}
 	return d, err
 }
 
-// withParameter adds the name of the parameter that asks for something the dataset lacks.
-func withParameter(err *data.RequestError) error {
+// prefixWithParamName adds the name of the parameter that asks for something the dataset lacks.
+func prefixWithParamName(err *data.RequestError) error {
 	param := map[string]string{"Train": "train_images", "Test": "test_images", "Size": "image_size", "Class": "image_class"}[err.Option]
 	return fmt.Errorf("%s: %w", param, err)
 }

@@ -49,7 +49,7 @@ const EnvStandIn = "SWATH_GPU_STANDIN"
 // precision. The caller calls CloseDevice at the end. If the trial was given a GPU that cannot be used, or that computes the
 // miniature of its model wrongly, OpenDevice fails. A silent fallback to the CPU would only show as a slow training run.
 func (o *Options) OpenDevice(choice, precision string, miniature NewMiniature) error {
-	api := givenGPU()
+	api := assignedGPUAPI()
 	if choice == deviceCPU || (choice == deviceAuto && api == "") {
 		return setPrecision(precision, nil)
 	}
@@ -85,20 +85,20 @@ func (o *Options) CloseDevice() {
 	o.Device = nil
 }
 
-// givenGPU returns the API of the GPU that this process was given; empty if it was given none. It reads the variables
+// assignedGPUAPI returns the API of the GPU that this process was given; empty if it was given none. It reads the variables
 // with which a worker shows GPUs to a trainer.
-func givenGPU() string {
+func assignedGPUAPI() string {
 	if os.Getenv(EnvStandIn) != "" {
 		return device.OpenCL
 	}
-	some := func(name string) (shown, said bool) {
-		list, said := os.LookupEnv(name)
-		return said && list != "" && list != "-1", said
+	listsDevices := func(name string) (shown, isSet bool) {
+		list, isSet := os.LookupEnv(name)
+		return isSet && list != "" && list != "-1", isSet
 	}
-	cuda, said := some("CUDA_VISIBLE_DEVICES")
-	amd, _ := some("ROCR_VISIBLE_DEVICES")
+	cuda, isSet := listsDevices("CUDA_VISIBLE_DEVICES")
+	amd, _ := listsDevices("ROCR_VISIBLE_DEVICES")
 	switch {
-	case said && !cuda: // this variable hides GPUs of every vendor if it is empty
+	case isSet && !cuda: // this variable hides GPUs of every vendor if it is empty
 		return ""
 	case amd: // checked first: a worker sets CUDA's variable for AMD's GPUs, too
 		return device.OpenCL

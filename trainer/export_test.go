@@ -6,11 +6,11 @@ import "slices"
 func GradientsAgree(a, b NewMiniature) error {
 	var both [2][]observation
 	for i, build := range []NewMiniature{a, b} {
-		all, err := observe(nil, build)
+		all, err := trainMiniature(nil, build)
 		if err != nil {
 			return err
 		}
-		both[i] = slices.DeleteFunc(all, func(o observation) bool { return o.before != nil })
+		both[i] = slices.DeleteFunc(all, func(o observation) bool { return o.baseline != nil })
 	}
-	return agree(both[0], both[1])
+	return compareObservations(both[0], both[1])
 }

@@ -78,7 +78,7 @@ func (l *Loop) Run(ctx context.Context) error {
 	stop := Interrupted{cause: err, step: at.Steps(l.StepsPerEpoch), steps: l.Epochs * l.StepsPerEpoch}
 	// The process is about to end, and with it the work since the last checkpoint would be lost.
 	if stop.step > saved {
-		if err := l.save(at, &saved); err != nil {
+		if err := l.saveCheckpoint(at, &saved); err != nil {
 			return errors.Join(stop, err)
 		}
 	}
@@ -107,23 +107,23 @@ func (e Interrupted) Unwrap() error { return e.cause }
 
 // run advances at to the end. saved is the number of steps done at the last checkpoint.
 func (l *Loop) run(ctx context.Context, at *Position, saved *int64) error {
-	told := time.Now()
+	progressReportedAt := time.Now()
 	for at.Epoch <= l.Epochs {
 		for at.Done < l.StepsPerEpoch {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			if err := l.step(at); err != nil {
+			if err := l.runStep(at); err != nil {
 				return err
 			}
 			if l.CheckpointEvery > 0 && at.Done < l.StepsPerEpoch && at.Steps(l.StepsPerEpoch)%int64(l.CheckpointEvery) == 0 {
-				if err := l.save(*at, saved); err != nil {
+				if err := l.saveCheckpoint(*at, saved); err != nil {
 					return err
 				}
 			}
-			if time.Since(told) >= progressInterval {
-				told = time.Now()
-				if err := l.progress(*at); err != nil {
+			if time.Since(progressReportedAt) >= progressInterval {
+				progressReportedAt = time.Now()
+				if err := l.reportProgress(*at); err != nil {
 					return err
 				}
 			}
@@ -131,7 +131,7 @@ func (l *Loop) run(ctx context.Context, at *Position, saved *int64) error {
 		if err := l.endEpoch(at); err != nil {
 			return err
 		}
-		if err := l.save(*at, saved); err != nil {
+		if err := l.saveCheckpoint(*at, saved); err != nil {
 			return err
 		}
 	}
@@ -144,8 +144,8 @@ func (l *Loop) run(ctx context.Context, at *Position, saved *int64) error {
 	return nil
 }
 
-// step does the next step, and reports recent metrics if they are due.
-func (l *Loop) step(at *Position) error {
+// runStep does the next step, and reports recent metrics if they are due.
+func (l *Loop) runStep(at *Position) error {
 	started := time.Now()
 	loss, err := l.Step(at.Epoch, at.Done)
 	at.Trained += time.Since(started)
@@ -181,14 +181,14 @@ func (l *Loop) endEpoch(at *Position) error {
 			return fmt.Errorf("reporting epoch %d: %w", at.Epoch, err)
 		}
 	}
-	if err := l.progress(*at); err != nil {
+	if err := l.reportProgress(*at); err != nil {
 		return err
 	}
 	*at = Position{Epoch: at.Epoch + 1}
 	return nil
 }
 
-func (l *Loop) save(at Position, saved *int64) error {
+func (l *Loop) saveCheckpoint(at Position, saved *int64) error {
 	if l.Checkpoint == nil {
 		return nil
 	}
@@ -199,7 +199,7 @@ func (l *Loop) save(at Position, saved *int64) error {
 	return nil
 }
 
-func (l *Loop) progress(at Position) error {
+func (l *Loop) reportProgress(at Position) error {
 	if l.Progress == nil {
 		return nil
 	}

@@ -112,9 +112,9 @@ func TestLoopReportsAndSaves(t *testing.T) {
 	}
 }
 
-// TestLoopGoesOn interrupts a training at every step; what the second run does must
+// TestLoopResumes interrupts a training at every step; what the second run does must
 // begin where the first ended.
-func TestLoopGoesOn(t *testing.T) {
+func TestLoopResumes(t *testing.T) {
 	whole, _, _ := story(t, Position{}, 0)
 	steps := func(log []string) string {
 		var kept []string

@@ -43,8 +43,8 @@ func (t *Trainer) Reports(params map[string]any) ([]string, error) {
 	return names, nil
 }
 
-// metric returns the metric to which a name belongs, whatever the parameters; nil if there is none.
-func (t *Trainer) metric(name string) *Metric {
+// findMetric returns the metric to which a name belongs, whatever the parameters; nil if there is none.
+func (t *Trainer) findMetric(name string) *Metric {
 	series := strings.TrimRight(name, "0123456789") + "K"
 	endsInNumber := series != name+"K"
 	i := slices.IndexFunc(t.Metrics, func(m Metric) bool { return m.Name == name || (endsInNumber && m.Name == series) })
@@ -60,10 +60,10 @@ func (t *Trainer) CheckMetric(name string, reported []string, all bool) error {
 	if slices.Contains(reported, name) {
 		return nil
 	}
-	m := t.metric(name)
+	m := t.findMetric(name)
 	switch {
 	case m == nil:
-		return fmt.Errorf("%s has no metric %q%s", t.Name, name, hint(name, reported))
+		return fmt.Errorf("%s has no metric %q%s", t.Name, name, suggestName(name, reported))
 	case all:
 		return fmt.Errorf("no trial reports %s (%s: %s)", name, m.Name, m.Help)
 	}

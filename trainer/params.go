@@ -45,13 +45,13 @@ const (
 
 // Values are the parameters of one trial, checked by [Decode].
 type Values struct {
-	values map[string]any // each of the type of its default
-	given  map[string]any // before the defaults were filled in
+	values         map[string]any // each of the type of its default
+	explicitValues map[string]any // before the defaults were filled in
 }
 
 // Given reports whether the trial sets a parameter, for defaults that depend on another parameter.
 func (v Values) Given(name string) bool {
-	_, ok := v.given[name]
+	_, ok := v.explicitValues[name]
 	return ok
 }
 
@@ -71,7 +71,7 @@ func (v Values) Bool(name string) bool { return v.values[name].(bool) }
 // JSON and YAML parsers produce: any integer type, integral floats for integers, json.Number. The error lists
 // everything that is wrong.
 func Decode(trainer string, params []Param, given map[string]any) (Values, error) {
-	v := Values{values: map[string]any{}, given: given}
+	v := Values{values: map[string]any{}, explicitValues: given}
 	known := make([]string, len(params))
 	for i, p := range params {
 		known[i] = p.Name
@@ -81,7 +81,7 @@ func Decode(trainer string, params []Param, given map[string]any) (Values, error
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		i := slices.Index(known, name)
 		if i < 0 {
-			errs = append(errs, fmt.Errorf("%s: %s has no such parameter%s", name, trainer, hint(name, known)))
+			errs = append(errs, fmt.Errorf("%s: %s has no such parameter%s", name, trainer, suggestName(name, known)))
 			continue
 		}
 		value, err := params[i].convert(given[name])
@@ -110,33 +110,33 @@ func (p *Param) convert(x any) (any, error) {
 		if b, ok := x.(bool); ok {
 			return b, nil
 		}
-		return nil, fmt.Errorf("expected true or false, not %s", show(x))
+		return nil, fmt.Errorf("expected true or false, not %s", formatValue(x))
 	case string:
 		s, ok := x.(string)
 		if !ok {
-			return nil, fmt.Errorf("expected a string, not %s", show(x))
+			return nil, fmt.Errorf("expected a string, not %s", formatValue(x))
 		}
 		if len(p.Choices) > 0 && !slices.Contains(p.Choices, s) {
-			return nil, fmt.Errorf("%q is not one of %s%s", s, strings.Join(p.Choices, ", "), hint(s, p.Choices))
+			return nil, fmt.Errorf("%q is not one of %s%s", s, strings.Join(p.Choices, ", "), suggestName(s, p.Choices))
 		}
 		return s, nil
 	case int:
-		f, ok := number(x)
+		f, ok := toFloat(x)
 		if !ok || f != math.Trunc(f) || math.Abs(f) > 1<<53 {
-			return nil, fmt.Errorf("expected an integer, not %s", show(x))
+			return nil, fmt.Errorf("expected an integer, not %s", formatValue(x))
 		}
-		return int(f), p.check(f)
+		return int(f), p.checkRange(f)
 	default:
-		f, ok := number(x)
+		f, ok := toFloat(x)
 		if !ok || math.IsNaN(f) || math.IsInf(f, 0) {
-			return nil, fmt.Errorf("expected a number, not %s", show(x))
+			return nil, fmt.Errorf("expected a number, not %s", formatValue(x))
 		}
-		return f, p.check(f)
+		return f, p.checkRange(f)
 	}
 }
 
-// check returns an error for a number outside the parameter's range.
-func (p *Param) check(f float64) error {
+// checkRange returns an error for a number outside the parameter's range.
+func (p *Param) checkRange(f float64) error {
 	low := f < p.Min || (p.Open&OpenMin != 0 && f == p.Min)
 	bounded := p.Max > p.Min
 	high := bounded && (f > p.Max || (p.Open&OpenMax != 0 && f == p.Max))
@@ -151,13 +151,13 @@ func (p *Param) check(f float64) error {
 		to = "less than"
 	}
 	if !bounded {
-		return fmt.Errorf("%s is out of range: expected %s %s", show(f), from, show(p.Min))
+		return fmt.Errorf("%s is out of range: expected %s %s", formatValue(f), from, formatValue(p.Min))
 	}
-	return fmt.Errorf("%s is out of range: expected %s %s and %s %s", show(f), from, show(p.Min), to, show(p.Max))
+	return fmt.Errorf("%s is out of range: expected %s %s and %s %s", formatValue(f), from, formatValue(p.Min), to, formatValue(p.Max))
 }
 
-// number converts x to a float64 if it is a number of any type.
-func number(x any) (float64, bool) {
+// toFloat converts x to a float64 if it is a number of any type.
+func toFloat(x any) (float64, bool) {
 	switch n := x.(type) {
 	case int:
 		return float64(n), true
@@ -178,8 +178,8 @@ func number(x any) (float64, bool) {
 	return 0, false
 }
 
-// show formats a parameter's value for a message.
-func show(x any) string {
+// formatValue formats a parameter's value for a message.
+func formatValue(x any) string {
 	switch x := x.(type) {
 	case string:
 		return strconv.Quote(x)
@@ -191,10 +191,10 @@ func show(x any) string {
 	return fmt.Sprint(x)
 }
 
-// hint suggests the known name that an unknown one may stand for. That is the nearest name by edit distance, or
+// suggestName suggests the known name that an unknown one may stand for. That is the nearest name by edit distance, or
 // names that have the unknown one as a word (patch for patch_size) or as initials (lr for learning_rate). If no
 // name comes near, hint lists all.
-func hint(name string, known []string) string {
+func suggestName(name string, known []string) string {
 	name = strings.ToLower(name)
 	best, distance := "", 1+max(2, len(name)/3)
 	var partly []string
@@ -219,10 +219,10 @@ func hint(name string, known []string) string {
 	return "; it has " + strings.Join(known, ", ")
 }
 
-// problems joins several errors on one line, because sweep file errors and logs need a single line.
-type problems []error
+// errorList joins several errors on one line, because sweep file errors and logs need a single line.
+type errorList []error
 
-func (p problems) Error() string {
+func (p errorList) Error() string {
 	texts := make([]string, len(p))
 	for i, err := range p {
 		texts[i] = err.Error()
@@ -230,11 +230,11 @@ func (p problems) Error() string {
 	return strings.Join(texts, "; ")
 }
 
-func (p problems) Unwrap() []error { return p }
+func (p errorList) Unwrap() []error { return p }
 
 // Join is errors.Join with the messages on one line. It returns nil if every error is nil.
 func Join(errs ...error) error {
-	var p problems
+	var p errorList
 	for _, err := range errs {
 		if err != nil {
 			p = append(p, err)

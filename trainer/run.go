@@ -46,8 +46,8 @@ func (l *Loop) Keep(o Options, identity checkpoint.Identity, restore func(*check
 	}
 	log := cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	identity = o.withDevice(identity)
-	folder := &checkpoint.Folder{Path: o.CheckpointDir, Identity: identity, Adjusted: append([]string{deviceKey}, o.Adjusted...)}
-	saved, skipped, err := folder.Latest()
+	dir := &checkpoint.Folder{Path: o.CheckpointDir, Identity: identity, Adjusted: append([]string{deviceKey}, o.Adjusted...)}
+	saved, skipped, err := dir.Latest()
 	for _, s := range skipped {
 		log.Warn(s.Error())
 	}
@@ -68,7 +68,7 @@ func (l *Loop) Keep(o Options, identity checkpoint.Identity, restore func(*check
 		if err != nil {
 			return err
 		}
-		if err := folder.Save(saved); err != nil || o.Saved == nil {
+		if err := dir.Save(saved); err != nil || o.Saved == nil {
 			return err
 		}
 		return o.Saved(checkpoint.FileName(saved.Step), saved.Step)

@@ -52,7 +52,7 @@ func CheckProducts(gpu *device.Device, precision string) error {
 	if err != nil {
 		return err
 	}
-	return agreeOn("a matrix product in "+precision, got, want)
+	return compareValues("a matrix product in "+precision, got, want)
 }
 
 // CheckTraining trains a miniature on a GPU and on the CPU, and compares losses, gradients, weights and optimizer state.
@@ -61,46 +61,46 @@ func CheckTraining(gpu *device.Device, build NewMiniature) error {
 	if err := setPrecision(float32Precision, gpu); err != nil {
 		return err
 	}
-	want, err := observe(nil, build)
+	want, err := trainMiniature(nil, build)
 	if err != nil {
 		return fmt.Errorf("on the CPU: %w", err)
 	}
-	got, err := observe(gpu, build)
+	got, err := trainMiniature(gpu, build)
 	if errors.Is(err, protocol.ErrDiverged) { // not wrapped, because the trial's parameters are not to blame
 		return fmt.Errorf("%w: a training step is not finite, but it is on the CPU", ErrWrongResults)
 	}
 	if err != nil {
 		return err
 	}
-	if err := agree(got, want); err != nil {
+	if err := compareObservations(got, want); err != nil {
 		return err
 	}
 	sums, wantSums, err := nn.SampleLongSums(gpu)
 	if err != nil {
 		return err
 	}
-	return agreeOn("a sum over many rows", sums, wantSums)
+	return compareValues("a sum over many rows", sums, wantSums)
 }
 
 // observation is a tensor that the self-check compares.
 type observation struct {
-	what   string
+	label  string
 	values []float32
-	// before is set if only the change from these values counts. An update is tiny beside its weight.
-	before []float32
-	// peers is the size of the largest gradient of the same step. A gradient that is 0 in theory consists of rounding
+	// baseline is set if only the change from these values counts. An update is tiny beside its weight.
+	baseline []float32
+	// gradientScale is the size of the largest gradient of the same step. A gradient that is 0 in theory consists of rounding
 	// errors on that scale.
-	peers float64
+	gradientScale float64
 }
 
-// observe trains a miniature for two steps. The first records a graph, and the second replays it with new inputs.
-func observe(d nn.Device, build NewMiniature) ([]observation, error) {
+// trainMiniature trains a miniature for two steps. The first records a graph, and the second replays it with new inputs.
+func trainMiniature(d nn.Device, build NewMiniature) ([]observation, error) {
 	m, err := build(d)
 	if err != nil {
 		return nil, err
 	}
 	r := nn.NewRand(1)
-	if err := m.unsettle(r); err != nil {
+	if err := m.randomizeState(r); err != nil {
 		return nil, err
 	}
 	before, err := m.state()
@@ -117,22 +117,22 @@ func observe(d nn.Device, build NewMiniature) ([]observation, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(append(all, observation{what: "the loss", values: losses}), gradients...)
+		all = append(append(all, observation{label: "the loss", values: losses}), gradients...)
 	}
 	after, err := m.state()
 	if err != nil {
 		return nil, err
 	}
 	for i := range after {
-		after[i].before = before[i].values
+		after[i].baseline = before[i].values
 	}
 	output, err := m.Evaluate(r)
-	return append(append(all, after...), observation{what: "the model's output", values: output}), err
+	return append(append(all, after...), observation{label: "the model's output", values: output}), err
 }
 
-// unsettle moves the model to a state like one in the middle of training. Initial zeros and ones would hide errors in the
+// randomizeState moves the model to a state like one in the middle of training. Initial zeros and ones would hide errors in the
 // kernels that use them.
-func (m Miniature) unsettle(r *nn.Rand) error {
+func (m Miniature) randomizeState(r *nn.Rand) error {
 	for _, l := range m.Learners {
 		for _, w := range l.Weights {
 			for i, x := range w.Data() {
@@ -167,12 +167,12 @@ func (m Miniature) gradients(d nn.Device) (all []observation, err error) {
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, observation{what: "the gradient of " + w.Name(), values: slices.Clone(g)})
-			peers = max(peers, largest(g))
+			all = append(all, observation{label: "the gradient of " + w.Name(), values: slices.Clone(g)})
+			peers = max(peers, maxAbs(g))
 		}
 	}
 	for i := range all {
-		all[i].peers = peers
+		all[i].gradientScale = peers
 	}
 	return all, nil
 }
@@ -184,37 +184,37 @@ func (m Miniature) state() (all []observation, err error) {
 		return nil, err
 	}
 	for _, t := range c.Tensors {
-		all = append(all, observation{what: "the updated " + t.Name, values: slices.Clone(t.Data)})
+		all = append(all, observation{label: "the updated " + t.Name, values: slices.Clone(t.Data)})
 	}
 	return all, nil
 }
 
-func agreeOn(what string, got, want []float32) error {
-	return agree([]observation{{values: got}}, []observation{{what: what, values: want}})
+func compareValues(what string, got, want []float32) error {
+	return compareObservations([]observation{{values: got}}, []observation{{label: what, values: want}})
 }
 
-// agree returns an error for the first observation that differs by more than the tolerance.
-func agree(got, want []observation) error {
+// compareObservations returns an error for the first observation that differs by more than the tolerance.
+func compareObservations(got, want []observation) error {
 	for i, w := range want {
 		size := 0.0
 		for j, x := range w.values {
-			if w.before != nil {
-				x -= w.before[j]
+			if w.baseline != nil {
+				x -= w.baseline[j]
 			}
 			size = max(size, math.Abs(float64(x)))
 		}
 		// Beside a large element, float32 resolves a small change only coarsely.
-		size = max(size, 1e-2*w.peers, 1e-2*largest(w.values))
+		size = max(size, 1e-2*w.gradientScale, 1e-2*maxAbs(w.values))
 		for j, x := range w.values {
 			if g := got[i].values[j]; !(math.Abs(float64(g)-float64(x)) <= selfCheckTolerance*size) {
-				return fmt.Errorf("%w: %s has %.6g where the CPU has %.6g", ErrWrongResults, w.what, g, x)
+				return fmt.Errorf("%w: %s has %.6g where the CPU has %.6g", ErrWrongResults, w.label, g, x)
 			}
 		}
 	}
 	return nil
 }
 
-func largest(values []float32) (size float64) {
+func maxAbs(values []float32) (size float64) {
 	for _, x := range values {
 		size = max(size, math.Abs(float64(x)))
 	}

@@ -87,9 +87,9 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	kernel.SetThreads(threads)
 	defer kernel.SetThreads(0)
 
-	on := &trainer.Options{Log: slog.New(slog.DiscardHandler)}
-	defer on.CloseDevice()
-	m, err := build(o, on)
+	trainerOptions := &trainer.Options{Log: slog.New(slog.DiscardHandler)}
+	defer trainerOptions.CloseDevice()
+	m, err := build(o, trainerOptions)
 	if err != nil {
 		return Result{}, fmt.Errorf("model %s: %w", o.Model, err)
 	}
@@ -97,7 +97,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	// after, the higher is nearer to the truth.
 	peak := kernel.Peak(threads)
 	operations := kernel.Operations()
-	median, err := measure(ctx, m.step, o.Steps)
+	median, err := medianStepTime(ctx, m.step, o.Steps)
 	if err != nil {
 		return Result{}, fmt.Errorf("model %s: %w", o.Model, err)
 	}
@@ -112,8 +112,8 @@ func Run(ctx context.Context, o Options) (Result, error) {
 
 		ExecutedGFLOP: round(executed/1e9, 6),
 	}
-	if on.Device != nil {
-		r.Device, r.Kernel = on.Device.String(), "device"
+	if trainerOptions.Device != nil {
+		r.Device, r.Kernel = trainerOptions.Device.String(), "device"
 	} else if peak > 0 {
 		r.PeakFraction = round(executed/float64(median)/peak, 4)
 	}
@@ -125,8 +125,8 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	return r, nil
 }
 
-// measure returns the median time of n steps, after the warm-up.
-func measure(ctx context.Context, step func() (loss float64, err error), n int) (time.Duration, error) {
+// medianStepTime returns the median time of n steps, after the warm-up.
+func medianStepTime(ctx context.Context, step func() (loss float64, err error), n int) (time.Duration, error) {
 	var times []time.Duration
 	for i := range warmup + n {
 		if err := ctx.Err(); err != nil {

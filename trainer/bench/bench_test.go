@@ -157,11 +157,11 @@ func TestMeasureEndsWithTheLoss(t *testing.T) {
 		}
 		return 1, nil
 	}
-	if _, err := measure(context.Background(), step, 5); err == nil || !strings.Contains(err.Error(), "NaN at step 3") {
+	if _, err := medianStepTime(context.Background(), step, 5); err == nil || !strings.Contains(err.Error(), "NaN at step 3") {
 		t.Errorf("error is %v, want the step at which the loss was NaN", err)
 	}
 	broken := errors.New("broken")
-	_, err := measure(context.Background(), func() (float64, error) { return 0, broken }, 1)
+	_, err := medianStepTime(context.Background(), func() (float64, error) { return 0, broken }, 1)
 	if !errors.Is(err, broken) {
 		t.Errorf("error is %v, want the step's", err)
 	}

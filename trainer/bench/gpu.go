@@ -22,13 +22,13 @@ func Miniatures() map[string]trainer.NewMiniature {
 	for _, optimizer := range []string{"adam", "sgd"} { // adamw is adam with weight decay, which every miniature has
 		all[vit.Name+" with optimizer "+optimizer] = vit.Config{Optimizer: optimizer}.Miniature
 	}
-	for _, generator := range choices(dcgan.Params(), "generator") {
+	for _, generator := range paramChoices(dcgan.Params(), "generator") {
 		all[dcgan.Name+" with generator "+generator] = dcgan.Config{Generator: generator}.Miniature
 	}
 	return all
 }
 
-func choices(params []trainer.Param, name string) []string {
+func paramChoices(params []trainer.Param, name string) []string {
 	return params[slices.IndexFunc(params, func(p trainer.Param) bool { return p.Name == name })].Choices
 }
 
@@ -44,8 +44,8 @@ var (
 	largeViT = map[string]any{"batch_size": 32}
 )
 
-// fastEnough is the longest step of the small ViT after which the large one is measured.
-const fastEnough = 10 * time.Millisecond
+// maxSmallStepTime is the longest step of the small ViT after which the large one is measured.
+const maxSmallStepTime = 10 * time.Millisecond
 
 // CheckGPU runs the self-checks of all trainers, in all precisions that a GPU has, and then measures its speed. env selects
 // the GPU. The error wraps [device.ErrUnusable] or [trainer.ErrWrongResults], or is the context's or the driver's. CheckGPU
@@ -83,18 +83,18 @@ func checkGPU(ctx context.Context, api string, env []string) (_ Speed, err error
 		return Speed{}, err
 	}
 	defer func() { err = errors.Join(err, gpu.Close()) }()
-	if err := checkAll(gpu); err != nil {
+	if err := runSelfChecks(gpu); err != nil {
 		return Speed{}, err
 	}
 	speed, err := timeViT(ctx, gpu, false)
-	if err != nil || speed.StepMS > float64(fastEnough.Milliseconds()) {
+	if err != nil || speed.StepMS > float64(maxSmallStepTime.Milliseconds()) {
 		return speed, err
 	}
 	return timeViT(ctx, gpu, true)
 }
 
-// checkAll runs all self-checks, and leaves the GPU in float32.
-func checkAll(gpu *device.Device) error {
+// runSelfChecks runs all self-checks, and leaves the GPU in float32.
+func runSelfChecks(gpu *device.Device) error {
 	for _, precision := range append([]string{"float32"}, gpu.Precisions...) {
 		if err := trainer.CheckProducts(gpu, precision); err != nil {
 			return err
@@ -125,10 +125,10 @@ func timeViT(ctx context.Context, d nn.Device, large bool) (Speed, error) {
 	if err != nil {
 		return Speed{}, err
 	}
-	m, err := vitOn(d, c)
+	m, err := newViTOnDevice(d, c)
 	if err != nil {
 		return Speed{}, err
 	}
-	median, err := measure(ctx, m.step, 3)
+	median, err := medianStepTime(ctx, m.step, 3)
 	return Speed{StepMS: round(float64(median)/1e6, 3), StepGFLOP: round(m.flops/1e9, 6), large: large}, err
 }

@@ -40,17 +40,17 @@ func TestMiniaturesLaunchTheKernelsOfLargeModels(t *testing.T) {
 			}
 		}
 	}
-	for _, optimizer := range choices(vit.Params(), "optimizer") {
+	for _, optimizer := range paramChoices(vit.Params(), "optimizer") {
 		c, err := vit.NewConfig(map[string]any{"optimizer": optimizer, "batch_size": 4, "encoder_layers": 2})
 		must(err)
 		large := kernelSet{}
-		m, err := vitOn(large, c)
+		m, err := newViTOnDevice(large, c)
 		must(err)
 		_, err = m.step()
 		must(err)
 		covers(optimizer, c.Miniature, large)
 	}
-	for _, generator := range choices(dcgan.Params(), "generator") {
+	for _, generator := range paramChoices(dcgan.Params(), "generator") {
 		c, err := dcgan.NewConfig(map[string]any{"generator": generator, "batch_size": 8, "generator_features": 8, "discriminator_features": 8})
 		must(err)
 		large := kernelSet{}

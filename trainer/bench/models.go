@@ -29,26 +29,26 @@ var models = map[string]func(o Options, on *trainer.Options) (model, error){
 // Models returns the names of the models that can be measured, sorted.
 func Models() []string { return slices.Sorted(maps.Keys(models)) }
 
-func newViT(o Options, on *trainer.Options) (model, error) {
+func newViT(o Options, trainerOptions *trainer.Options) (model, error) {
 	c, err := vit.NewConfig(o.Params)
 	if err != nil {
 		return model{}, err
 	}
 	c.AllTokens = o.AllTokens
-	if err := on.OpenDevice(cmp.Or(o.Device, "cpu"), c.Precision, c.Miniature); err != nil {
+	if err := trainerOptions.OpenDevice(cmp.Or(o.Device, "cpu"), c.Precision, c.Miniature); err != nil {
 		return model{}, err
 	}
-	return vitOn(on.Device, c)
+	return newViTOnDevice(trainerOptions.Device, c)
 }
 
-func vitOn(d nn.Device, c vit.Config) (model, error) {
+func newViTOnDevice(d nn.Device, c vit.Config) (model, error) {
 	m, err := vit.NewModelOn(d, c)
 	if err != nil {
 		return model{}, err
 	}
-	r := noise()
+	r := newImageRand()
 	batch := m.TrainBatch()
-	fill(batch.Images, r)
+	fillWithNoise(batch.Images, r)
 	for i := range batch.Labels {
 		batch.Labels[i] = int32(r.IntN(c.Classes))
 	}
@@ -62,7 +62,7 @@ func vitOn(d nn.Device, c vit.Config) (model, error) {
 }
 
 // newGAN builds the networks of the GAN. A step updates both; its loss is their sum.
-func newGAN(o Options, on *trainer.Options) (model, error) {
+func newGAN(o Options, trainerOptions *trainer.Options) (model, error) {
 	if o.AllTokens {
 		return model{}, errors.New("it has no tokens; hint: use --all-tokens only with vit")
 	}
@@ -70,16 +70,16 @@ func newGAN(o Options, on *trainer.Options) (model, error) {
 	if err != nil {
 		return model{}, err
 	}
-	if err := on.OpenDevice(cmp.Or(o.Device, "cpu"), c.Precision, c.Miniature); err != nil {
+	if err := trainerOptions.OpenDevice(cmp.Or(o.Device, "cpu"), c.Precision, c.Miniature); err != nil {
 		return model{}, err
 	}
-	m, err := dcgan.NewModelOn(on.Device, c)
+	m, err := dcgan.NewModelOn(trainerOptions.Device, c)
 	if err != nil {
 		return model{}, err
 	}
 	// The step overwrites its batch with generated images.
 	images := make([]float32, len(m.Real()))
-	fill(images, noise())
+	fillWithNoise(images, newImageRand())
 	return model{
 		step: func() (float64, error) {
 			copy(m.Real(), images)
@@ -90,11 +90,11 @@ func newGAN(o Options, on *trainer.Options) (model, error) {
 	}, nil
 }
 
-// noise returns the random generator for images, always with the same seed.
-func noise() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
+// newImageRand returns the random generator for images, always with the same seed.
+func newImageRand() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
 
-// fill draws pixels from the standard normal distribution, which normalised images have, too.
-func fill(pixels []float32, r *rand.Rand) {
+// fillWithNoise draws pixels from the standard normal distribution, which normalised images have, too.
+func fillWithNoise(pixels []float32, r *rand.Rand) {
 	for i := range pixels {
 		pixels[i] = float32(r.NormFloat64())
 	}

@@ -2,7 +2,7 @@
 //
 // A sweep file names a trainer with "trainer: NAME". Only this package knows all
 // trainers, and the rest of swath reaches them only through it. To add a trainer, add it
-// to the list in [all].
+// to the list in [allTrainers].
 package builtin
 
 import (
@@ -22,8 +22,8 @@ type Param = trainer.Param
 // Metric is something that a trainer reports.
 type Metric = trainer.Metric
 
-// all returns the built-in trainers, by name.
-func all() []Trainer {
+// allTrainers returns the built-in trainers, by name.
+func allTrainers() []Trainer {
 	return []Trainer{
 		dcgan.Trainer(),
 		vit.Trainer(),
@@ -32,7 +32,7 @@ func all() []Trainer {
 
 // Lookup returns the trainer of that name, and whether there is one.
 func Lookup(name string) (Trainer, bool) {
-	trainers := all()
+	trainers := allTrainers()
 	i := slices.IndexFunc(trainers, func(t Trainer) bool { return t.Name == name })
 	if i < 0 {
 		return Trainer{}, false
@@ -43,7 +43,7 @@ func Lookup(name string) (Trainer, bool) {
 // Names returns the names of the built-in trainers, sorted.
 func Names() []string {
 	var names []string
-	for _, t := range all() {
+	for _, t := range allTrainers() {
 		names = append(names, t.Name)
 	}
 	slices.Sort(names)

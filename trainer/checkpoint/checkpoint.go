@@ -93,8 +93,8 @@ func (e *MismatchError) Error() string {
 	return fmt.Sprintf("%s belongs to another training run: %s; hint: use its parameters, or an empty checkpoint directory", where, strings.Join(differ, ", "))
 }
 
-// without returns the identity without some of its parameters.
-func (i Identity) without(params []string) Identity {
+// withoutParams returns the identity without some of its parameters.
+func (i Identity) withoutParams(params []string) Identity {
 	if len(params) > 0 {
 		i.Params = maps.Clone(i.Params)
 		maps.DeleteFunc(i.Params, func(name, _ string) bool { return slices.Contains(params, name) })
@@ -106,9 +106,9 @@ func (i Identity) equal(j Identity) bool {
 	return i.Trainer == j.Trainer && maps.Equal(i.Params, j.Params)
 }
 
-// size returns the number of elements of a shape. It returns -1 if a size is not positive, or the product is
+// elementCount returns the number of elements of a shape. It returns -1 if a size is not positive, or the product is
 // impossibly large.
-func size(shape []int) int {
+func elementCount(shape []int) int {
 	n := 1
 	for _, s := range shape {
 		if s <= 0 || n > maxElements/s {

@@ -153,7 +153,7 @@ func names(t *testing.T, dir string) []string {
 	return list
 }
 
-func TestFolderKeepsTheLastTwo(t *testing.T) {
+func TestDirKeepsTheLastTwo(t *testing.T) {
 	f := &Folder{Path: t.TempDir(), Identity: identity(4)}
 	if c, skipped, err := f.Latest(); c != nil || skipped != nil || err != nil {
 		t.Fatalf("an empty folder gives %v, %v, %v", c, skipped, err)
@@ -180,7 +180,7 @@ func TestFolderKeepsTheLastTwo(t *testing.T) {
 	}
 }
 
-func TestFolderFallsBack(t *testing.T) {
+func TestDirFallsBack(t *testing.T) {
 	f := &Folder{Path: t.TempDir(), Identity: identity(4)}
 	for _, step := range []int64{10, 20} {
 		if err := f.Save(sample(step)); err != nil {
@@ -211,7 +211,7 @@ func TestFolderFallsBack(t *testing.T) {
 	}
 }
 
-func TestFolderRefusesAnotherTraining(t *testing.T) {
+func TestDirRefusesAnotherTraining(t *testing.T) {
 	f := &Folder{Path: t.TempDir(), Identity: identity(4)}
 	if err := f.Save(sample(10)); err != nil {
 		t.Fatal(err)
@@ -237,7 +237,7 @@ func TestFolderRefusesAnotherTraining(t *testing.T) {
 	}
 }
 
-func TestFolderErrors(t *testing.T) {
+func TestDirErrors(t *testing.T) {
 	gone := &Folder{Path: filepath.Join(t.TempDir(), "gone")}
 	if _, _, err := gone.Latest(); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a missing folder gives %v", err)

@@ -55,7 +55,7 @@ func (f *Folder) Latest() (c *Checkpoint, skipped []error, err error) {
 			skipped = append(skipped, fmt.Errorf("skipping checkpoint %s: %w", path, err))
 			continue
 		}
-		if !c.Identity.without(f.Adjusted).equal(f.Identity.without(f.Adjusted)) {
+		if !c.Identity.withoutParams(f.Adjusted).equal(f.Identity.withoutParams(f.Adjusted)) {
 			return nil, skipped, &MismatchError{Path: path, Want: f.Identity, Have: c.Identity}
 		}
 		return c, skipped, nil

@@ -50,7 +50,7 @@ func Write(w io.Writer, c *Checkpoint) error {
 	head := header{Identity: c.Identity, Step: c.Step, State: c.State}
 	names := map[string]bool{}
 	for _, t := range c.Tensors {
-		if n := size(t.Shape); n != len(t.Data) {
+		if n := elementCount(t.Shape); n != len(t.Data) {
 			return fmt.Errorf("tensor %s has shape %v but %d elements", t.Name, t.Shape, len(t.Data))
 		}
 		if names[t.Name] {
@@ -160,7 +160,7 @@ func parse(b []byte) (*Checkpoint, error) {
 	b = b[head.ReportBytes:]
 	names := map[string]bool{}
 	for _, t := range head.Tensors {
-		n := size(t.Shape)
+		n := elementCount(t.Shape)
 		if n < 0 || n > len(b)/4 {
 			return nil, fmt.Errorf("tensor %s has an impossible shape, or the file is too short for it: %v", t.Name, t.Shape)
 		}

@@ -44,7 +44,7 @@ func UnpackAFHQ(ctx context.Context, dir string) (string, error) {
 		if _, err := fs.Stat(images, "train/dog"); err != nil {
 			continue
 		}
-		if err := copyWhole(root, interruptible{images, ctx.Err}); err != nil {
+		if err := copyDirAtomically(root, interruptibleFS{images, ctx.Err}); err != nil {
 			return "", fmt.Errorf("unpack %s: %w", archive, err)
 		}
 		return root, nil
@@ -52,8 +52,8 @@ func UnpackAFHQ(ctx context.Context, dir string) (string, error) {
 	return "", fmt.Errorf("%s has no directory afhq/train/dog; %s", archive, hint)
 }
 
-// copyWhole creates a directory with all files or not at all, because a part of the images would look like a smaller dataset.
-func copyWhole(root string, files fs.FS) error {
+// copyDirAtomically creates a directory with all files or not at all, because a part of the images would look like a smaller dataset.
+func copyDirAtomically(root string, files fs.FS) error {
 	partial, err := os.MkdirTemp(filepath.Dir(root), ".unpacking-")
 	if err != nil {
 		return err
@@ -68,13 +68,13 @@ func copyWhole(root string, files fs.FS) error {
 	return errors.Join(err, os.RemoveAll(partial))
 }
 
-// interruptible is a file system that fails once err does.
-type interruptible struct {
+// interruptibleFS is a file system that fails once err does.
+type interruptibleFS struct {
 	files fs.FS
 	err   func() error
 }
 
-func (i interruptible) Open(name string) (fs.File, error) {
+func (i interruptibleFS) Open(name string) (fs.File, error) {
 	if err := i.err(); err != nil {
 		return nil, err
 	}

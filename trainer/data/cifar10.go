@@ -21,7 +21,7 @@ import (
 const CIFAR10Archive = "cifar-10-binary.tar.gz"
 
 const (
-	cifarFolder  = "cifar-10-batches-bin" // the directory inside the archive
+	cifarDir     = "cifar-10-batches-bin" // the directory inside the archive
 	cifarSide    = 32
 	cifarImage   = 3 * cifarSide * cifarSide
 	cifarRecord  = 1 + cifarImage // a label, then the planes of red, green and blue
@@ -81,10 +81,10 @@ func locateCIFAR10(dir string) (string, error) {
 		return dir, nil
 	}
 	var partial error
-	for _, folder := range []string{dir, filepath.Join(dir, cifarFolder)} {
+	for _, candidate := range []string{dir, filepath.Join(dir, cifarDir)} {
 		var absent []string
 		for _, name := range cifarFiles {
-			_, err := os.Stat(filepath.Join(folder, name))
+			_, err := os.Stat(filepath.Join(candidate, name))
 			switch {
 			case errors.Is(err, fs.ErrNotExist):
 				absent = append(absent, name)
@@ -94,9 +94,9 @@ func locateCIFAR10(dir string) (string, error) {
 		}
 		switch {
 		case len(absent) == 0:
-			return folder, nil
+			return candidate, nil
 		case len(absent) < len(cifarFiles) && partial == nil:
-			partial = fmt.Errorf("dataset cifar10 is incomplete: %s is missing %s; hint: add it, or remove the rest and run `swath data fetch cifar10`", folder, enumerate(absent, "and"))
+			partial = fmt.Errorf("dataset cifar10 is incomplete: %s is missing %s; hint: add it, or remove the rest and run `swath data fetch cifar10`", candidate, joinList(absent, "and"))
 		}
 	}
 	archive := filepath.Join(dir, CIFAR10Archive)
@@ -110,7 +110,7 @@ func locateCIFAR10(dir string) (string, error) {
 	}
 	missing.Looked = []string{
 		"data_batch_1.bin to data_batch_5.bin and test_batch.bin in " + dir,
-		"the same in " + filepath.Join(dir, cifarFolder),
+		"the same in " + filepath.Join(dir, cifarDir),
 		archive,
 	}
 	if part := archive + ".part"; fileio.Exists(part) {
@@ -143,13 +143,13 @@ func (c cifarReader) readArchive(ctx context.Context, name string, d *Dataset) e
 	broken := func(err error) error {
 		size := "?"
 		if info, statErr := f.Stat(); statErr == nil {
-			size = grouped(info.Size())
+			size = formatCount(info.Size())
 		}
 		return fmt.Errorf("read cifar10: %s (%s bytes) is truncated or damaged: %w; hint: remove it and run `swath data fetch cifar10`", name, size, err)
 	}
 	unzipped, err := gzip.NewReader(bufio.NewReaderSize(f, 1<<20))
 	if err != nil {
-		return broken(unexpected(err))
+		return broken(toUnexpectedEOF(err))
 	}
 	seen := make([]bool, len(cifarFiles))
 	for members := tar.NewReader(unzipped); ; {
@@ -186,9 +186,9 @@ func (c cifarReader) readRecords(ctx context.Context, r io.Reader, name string, 
 	if want := int64(c.records * cifarRecord); size != want {
 		return fmt.Errorf("read cifar10: %s has %s bytes, want %s (%s records of %s): it is truncated or not CIFAR-10's binary version; "+
 			"hint: remove it and run `swath data fetch cifar10`",
-			name, grouped(size), grouped(want), grouped(int64(c.records)), grouped(cifarRecord))
+			name, formatCount(size), formatCount(want), formatCount(int64(c.records)), formatCount(cifarRecord))
 	}
-	split, first := c.place(d, file)
+	split, first := c.splitAndOffset(d, file)
 	buf := make([]byte, min(100, c.records)*cifarRecord)
 	for done := 0; done < c.records; {
 		if err := ctx.Err(); err != nil {
@@ -196,11 +196,11 @@ func (c cifarReader) readRecords(ctx context.Context, r io.Reader, name string, 
 		}
 		part := buf[:min(len(buf), (c.records-done)*cifarRecord)]
 		if n, err := io.ReadFull(r, part); err != nil {
-			return fmt.Errorf("read cifar10: %s ends after %s of %s bytes: %w; it is truncated or damaged; hint: remove it and run `swath data fetch cifar10`", name, grouped(int64(done*cifarRecord+n)), grouped(size), unexpected(err))
+			return fmt.Errorf("read cifar10: %s ends after %s of %s bytes: %w; it is truncated or damaged; hint: remove it and run `swath data fetch cifar10`", name, formatCount(int64(done*cifarRecord+n)), formatCount(size), toUnexpectedEOF(err))
 		}
 		for ; len(part) > 0; part = part[cifarRecord:] {
 			if part[0] >= 10 {
-				return fmt.Errorf("read cifar10: %s: record %s has label %d, want 0 to 9: the file is damaged or not CIFAR-10's binary version", name, grouped(int64(done)), part[0])
+				return fmt.Errorf("read cifar10: %s: record %s has label %d, want 0 to 9: the file is damaged or not CIFAR-10's binary version", name, formatCount(int64(done)), part[0])
 			}
 			split.Labels[first+done] = int(part[0])
 			copy(split.Images[(first+done)*cifarImage:], part[1:cifarRecord])
@@ -210,17 +210,17 @@ func (c cifarReader) readRecords(ctx context.Context, r io.Reader, name string, 
 	return nil
 }
 
-// place returns the split to which a file belongs, and the index of the file's first image in it. The last file is
+// splitAndOffset returns the split to which a file belongs, and the index of the file's first image in it. The last file is
 // the test split.
-func (c cifarReader) place(d *Dataset, file int) (Split, int) {
+func (c cifarReader) splitAndOffset(d *Dataset, file int) (Split, int) {
 	if file == len(cifarFiles)-1 {
 		return d.Test, 0
 	}
 	return d.Train, file * c.records
 }
 
-// unexpected turns io.EOF into io.ErrUnexpectedEOF, for a place where more data had to follow.
-func unexpected(err error) error {
+// toUnexpectedEOF turns io.EOF into io.ErrUnexpectedEOF, for a place where more data had to follow.
+func toUnexpectedEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}

@@ -65,10 +65,10 @@ func writeArchive(t *testing.T, name string, files map[string][]byte) {
 			t.Fatal(err)
 		}
 	}
-	add(&tar.Header{Name: cifarFolder + "/", Typeflag: tar.TypeDir, Mode: 0o755}, nil)
+	add(&tar.Header{Name: cifarDir + "/", Typeflag: tar.TypeDir, Mode: 0o755}, nil)
 	for _, f := range []string{"data_batch_4.bin", "data_batch_1.bin", "batches.meta.txt", "test_batch.bin", "data_batch_3.bin", "data_batch_2.bin", "data_batch_5.bin"} {
 		if content, ok := files[f]; ok || f == "batches.meta.txt" {
-			add(&tar.Header{Name: cifarFolder + "/" + f, Mode: 0o644, Size: int64(len(content))}, content)
+			add(&tar.Header{Name: cifarDir + "/" + f, Mode: 0o644, Size: int64(len(content))}, content)
 		}
 	}
 	if err := w.Close(); err != nil {
@@ -108,13 +108,13 @@ func TestCIFAR10Places(t *testing.T) {
 	for name, place := range map[string]func(dir string){
 		"files in the folder": func(dir string) { writeFiles(t, dir, cifarContents()) },
 		"files in the subfolder": func(dir string) {
-			writeFiles(t, filepath.Join(dir, cifarFolder), cifarContents())
+			writeFiles(t, filepath.Join(dir, cifarDir), cifarContents())
 		},
 		"archive": func(dir string) { writeArchive(t, filepath.Join(dir, CIFAR10Archive), cifarContents()) },
 		"archive beside an incomplete folder": func(dir string) {
 			files := cifarContents()
 			delete(files, "data_batch_2.bin")
-			writeFiles(t, filepath.Join(dir, cifarFolder), files)
+			writeFiles(t, filepath.Join(dir, cifarDir), files)
 			writeArchive(t, filepath.Join(dir, CIFAR10Archive), cifarContents())
 		},
 	} {
@@ -150,7 +150,7 @@ func TestCIFAR10IsUnpackedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range cifarContents() {
-		if got, err := os.ReadFile(filepath.Join(dir, cifarFolder, name)); err != nil || !bytes.Equal(got, want) {
+		if got, err := os.ReadFile(filepath.Join(dir, cifarDir, name)); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s was unpacked as %d bytes (%v), other than in the archive", name, len(got), err)
 		}
 	}
@@ -182,7 +182,7 @@ func TestCIFAR10IsUnpackedOnce(t *testing.T) {
 	}
 
 	// While another process is unpacking, or if the user has their own directory there, only the archive is read.
-	for _, there := range []string{cifarFolder + ".part123", filepath.Join(cifarFolder, "mine")} {
+	for _, there := range []string{cifarDir + ".part123", filepath.Join(cifarDir, "mine")} {
 		dir := t.TempDir()
 		writeArchive(t, filepath.Join(dir, CIFAR10Archive), cifarContents())
 		if err := os.MkdirAll(filepath.Join(dir, there), 0o755); err != nil {
@@ -207,7 +207,7 @@ func TestCIFAR10Missing(t *testing.T) {
 	if !errors.As(err, &missing) {
 		t.Fatalf("error %v, want a MissingError", err)
 	}
-	wantMessage(t, err, "data_batch_1.bin", "test_batch.bin in "+dir, filepath.Join(dir, cifarFolder), filepath.Join(dir, CIFAR10Archive),
+	wantMessage(t, err, "data_batch_1.bin", "test_batch.bin in "+dir, filepath.Join(dir, cifarDir), filepath.Join(dir, CIFAR10Archive),
 		"`swath data fetch cifar10` downloads it", "--data DIR")
 
 	if err := os.WriteFile(filepath.Join(dir, CIFAR10Archive+".part"), nil, 0o644); err != nil {

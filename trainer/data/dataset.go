@@ -54,7 +54,7 @@ func (d *Dataset) Batch(dst []float32, s Split, idx []int) error {
 	if len(dst) != len(idx)*n {
 		return fmt.Errorf("batch of %d images of %s needs %d values, the destination has %d", len(idx), d.Name, len(idx)*n, len(dst))
 	}
-	luts := d.normalisers()
+	luts := d.normalizationTables()
 	for k, i := range idx {
 		if i < 0 || i >= s.Len() {
 			return fmt.Errorf("batch of %s: image %d is outside the split of %d images", d.Name, i, s.Len())
@@ -72,10 +72,10 @@ func (d *Dataset) Batch(dst []float32, s Split, idx []int) error {
 	return nil
 }
 
-// normalisers returns a table for each channel, with the normalised value of each of the 256 pixel values. A look-up
+// normalizationTables returns a table for each channel, with the normalised value of each of the 256 pixel values. A look-up
 // replaces a division for each pixel. The tables are built for each batch, because Mean and Std may be assigned until
 // then; that costs little beside one image.
-func (d *Dataset) normalisers() [][256]float32 {
+func (d *Dataset) normalizationTables() [][256]float32 {
 	luts := make([][256]float32, d.Channels)
 	for c := range luts {
 		std := d.Std[c]
@@ -96,7 +96,7 @@ const memoryLimit = 32 << 30
 // checkMemory returns an error for a set that does not fit into memory.
 func checkMemory(name string, images, channels, size int) *RequestError {
 	if need := float64(images) * float64(channels) * float64(size) * float64(size); need > memoryLimit {
-		return &RequestError{Option: "Size", Reason: fmt.Sprintf("%s: %s images of %dx%d would take %.0f GiB of memory (use fewer or smaller images)", name, grouped(int64(images)), size, size, need/(1<<30))}
+		return &RequestError{Option: "Size", Reason: fmt.Sprintf("%s: %s images of %dx%d would take %.0f GiB of memory (use fewer or smaller images)", name, formatCount(int64(images)), size, size, need/(1<<30))}
 	}
 	return nil
 }
@@ -104,7 +104,7 @@ func checkMemory(name string, images, channels, size int) *RequestError {
 // check returns an error if the set is not consistent. Every function that reads a set calls it last.
 func (d *Dataset) check() error {
 	for _, s := range []struct {
-		name kind
+		name splitName
 		Split
 	}{{trainImages, d.Train}, {testImages, d.Test}} {
 		if s.Len() == 0 && d.class == "" {

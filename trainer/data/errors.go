@@ -23,12 +23,12 @@ func (e *MissingError) Error() string {
 	if len(e.Looked) == 0 {
 		b.WriteString("no data directory was specified; hint: ")
 	} else {
-		fmt.Fprintf(&b, "looked for %s; hint: ", enumerate(e.Looked, "and"))
+		fmt.Fprintf(&b, "looked for %s; hint: ", joinList(e.Looked, "and"))
 	}
 	switch {
 	case e.Unfinished != "":
 		fmt.Fprintf(&b, "`swath data fetch %[2]s` resumes the unfinished download in %[1]s, or ", e.Unfinished, e.Set)
-	case filepath.Base(strings.TrimPrefix(e.Set, folderPrefix)) == AFHQ:
+	case filepath.Base(strings.TrimPrefix(e.Set, imageDirPrefix)) == AFHQ:
 		b.WriteString("`swath data fetch afhq` says where to get it, or ")
 	case e.Fetchable:
 		fmt.Fprintf(&b, "`swath data fetch %s` downloads it, or ", e.Set)
@@ -45,17 +45,17 @@ type RequestError struct {
 
 func (e *RequestError) Error() string { return e.Reason }
 
-// kind is the name of a split in messages.
-type kind string
+// splitName is the name of a split in messages.
+type splitName string
 
 const (
-	trainImages kind = "training"
-	testImages  kind = "test"
+	trainImages splitName = "training"
+	testImages  splitName = "test"
 )
 
-// tooFew returns the error for a number of images that a set does not have. class is
+// tooFewImagesError returns the error for a number of images that a set does not have. class is
 // empty if the request was for all classes.
-func tooFew(set string, k kind, class string, asked, have int) *RequestError {
+func tooFewImagesError(set string, k splitName, class string, asked, have int) *RequestError {
 	e := &RequestError{Option: "Train"}
 	if k == testImages {
 		e.Option = "Test"
@@ -63,33 +63,33 @@ func tooFew(set string, k kind, class string, asked, have int) *RequestError {
 	if class != "" {
 		class = " of class " + class
 	}
-	e.Reason = fmt.Sprintf("%s has %s %s images%s, not %s (use at most %s, or 0 for all)", set, grouped(int64(have)), k, class, grouped(int64(asked)), grouped(int64(have)))
+	e.Reason = fmt.Sprintf("%s has %s %s images%s, not %s (use at most %s, or 0 for all)", set, formatCount(int64(have)), k, class, formatCount(int64(asked)), formatCount(int64(have)))
 	return e
 }
 
-func noSize(set string, size, least, most int) *RequestError {
-	return &RequestError{Option: "Size", Reason: fmt.Sprintf("%s has no images of %d pixels (use %d to %d)", set, size, least, most)}
+func unsupportedSizeError(set string, size, minPixels, maxPixels int) *RequestError {
+	return &RequestError{Option: "Size", Reason: fmt.Sprintf("%s has no images of %d pixels (use %d to %d)", set, size, minPixels, maxPixels)}
 }
 
-func noClass(set string, classes []string, class string) *RequestError {
+func unknownClassError(set string, classes []string, class string) *RequestError {
 	hint := "it"
-	if near := nearest(class, classes); near != "" {
+	if near := nearestName(class, classes); near != "" {
 		hint = fmt.Sprintf("did you mean %q? It", near)
 	}
-	return &RequestError{Option: "Class", Reason: fmt.Sprintf("%s has no class %q; %s has %s", set, class, hint, enumerate(classes, "and"))}
+	return &RequestError{Option: "Class", Reason: fmt.Sprintf("%s has no class %q; %s has %s", set, class, hint, joinList(classes, "and"))}
 }
 
 // SomeOf joins the first few items, and adds how many more there are.
 func SomeOf(items []string) string {
 	const few = 5
 	if len(items) > few {
-		items = append(slices.Clone(items[:few]), grouped(int64(len(items)-few))+" more")
+		items = append(slices.Clone(items[:few]), formatCount(int64(len(items)-few))+" more")
 	}
-	return enumerate(items, "and")
+	return joinList(items, "and")
 }
 
-// enumerate joins items as in "a, b and c".
-func enumerate(items []string, conjunction string) string {
+// joinList joins items as in "a, b and c".
+func joinList(items []string, conjunction string) string {
 	if len(items) < 2 {
 		return strings.Join(items, "")
 	}

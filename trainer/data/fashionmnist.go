@@ -48,7 +48,7 @@ func openFashionMNIST(ctx context.Context, dir string, _ Options) (*Dataset, err
 	for i, s := range []*Split{&d.Train, &d.Test} {
 		images, labels := arrays[2*i], arrays[2*i+1]
 		if images.dims[0] != labels.dims[0] {
-			return nil, fmt.Errorf("read fashion-mnist: %s has %s images, %s has %s labels", paths[2*i], grouped(int64(images.dims[0])), paths[2*i+1], grouped(int64(labels.dims[0])))
+			return nil, fmt.Errorf("read fashion-mnist: %s has %s images, %s has %s labels", paths[2*i], formatCount(int64(images.dims[0])), paths[2*i+1], formatCount(int64(labels.dims[0])))
 		}
 		if images.dims[1] != d.Height || images.dims[2] != d.Width {
 			return nil, fmt.Errorf("read fashion-mnist: %s has images of %dx%d, %s of %dx%d", paths[2*i], images.dims[1], images.dims[2], paths[0], d.Height, d.Width)
@@ -71,10 +71,10 @@ func locateFashionMNIST(dir string) (paths [4]string, err error) {
 	if dir == "" {
 		return paths, missing
 	}
-	for _, folder := range []string{dir, filepath.Join(dir, FashionMNISTFolder)} {
+	for _, candidate := range []string{dir, filepath.Join(dir, FashionMNISTFolder)} {
 		found := 0
 		for i, name := range fashionFiles {
-			for _, p := range []string{filepath.Join(folder, name), filepath.Join(folder, name+".gz")} {
+			for _, p := range []string{filepath.Join(candidate, name), filepath.Join(candidate, name+".gz")} {
 				if _, err := os.Stat(p); err == nil {
 					paths[i] = p
 					found++
@@ -87,7 +87,7 @@ func locateFashionMNIST(dir string) (paths [4]string, err error) {
 		if found == len(fashionFiles) {
 			return paths, nil
 		}
-		missing.Looked = append(missing.Looked, fmt.Sprintf("%s (each perhaps with .gz) in %s", enumerate(fashionFiles[:], "and"), folder))
+		missing.Looked = append(missing.Looked, fmt.Sprintf("%s (each perhaps with .gz) in %s", joinList(fashionFiles[:], "and"), candidate))
 	}
 	missing.Looked[1] = "the same in " + filepath.Join(dir, FashionMNISTFolder)
 	return paths, missing
@@ -103,7 +103,7 @@ func readIDXFile(name string, dims int) (idxArray, error) {
 	var r io.Reader = f
 	if strings.HasSuffix(name, ".gz") {
 		if r, err = gzip.NewReader(bufio.NewReaderSize(f, 1<<20)); err != nil {
-			return idxArray{}, fmt.Errorf("read idx file %s: %w", name, unexpected(err))
+			return idxArray{}, fmt.Errorf("read idx file %s: %w", name, toUnexpectedEOF(err))
 		}
 	}
 	a, err := readIDX(r, dims)

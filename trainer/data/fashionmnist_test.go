@@ -58,12 +58,12 @@ func gzipped(t *testing.T, files map[string][]byte) map[string][]byte {
 
 func TestFashionMNIST(t *testing.T) {
 	for name, files := range map[string]map[string][]byte{"plain": fashionContents(), "gzipped": gzipped(t, fashionContents())} {
-		for _, folder := range []string{"", FashionMNISTFolder} {
+		for _, subdir := range []string{"", FashionMNISTFolder} {
 			dir := t.TempDir()
-			writeFiles(t, filepath.Join(dir, folder), files)
+			writeFiles(t, filepath.Join(dir, subdir), files)
 			d, err := Open(context.Background(), "fashion-mnist", dir, Options{})
 			if err != nil {
-				t.Fatalf("%s in %q: %v", name, folder, err)
+				t.Fatalf("%s in %q: %v", name, subdir, err)
 			}
 			if d.Channels != 1 || d.Height != 4 || d.Width != 5 || d.Train.Len() != 30 || d.Test.Len() != 10 {
 				t.Errorf("%d x %d x %d, %d + %d images", d.Channels, d.Height, d.Width, d.Train.Len(), d.Test.Len())

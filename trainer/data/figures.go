@@ -3,8 +3,8 @@ package data
 // figure is one class of the synthetic set: a plane figure of area 1 around the origin. x points to the right and
 // y down.
 type figure struct {
-	name   string
-	inside func(x, y float64) bool
+	name     string
+	contains func(x, y float64) bool
 }
 
 // figureReach is the distance from the origin to the farthest point of any figure, a corner of the checkerboard.
@@ -24,15 +24,15 @@ var figures = []figure{
 		return dot(x, x, y, y) < 0.3183098861837907 // r² = 1/pi
 	}},
 	{"square", func(x, y float64) bool {
-		return within(x, 0.5) && within(y, 0.5)
+		return isAbsBelow(x, 0.5) && isAbsBelow(y, 0.5)
 	}},
 	{"triangle", func(x, y float64) bool { // equilateral: three half planes at the inradius 27^(-1/4) from the centre
 		const inradius, sin60 = 0.43869133765083085, 0.8660254037844386
 		return y < inradius && dot(sin60, x, -0.5, y) < inradius && dot(-sin60, x, -0.5, y) < inradius
 	}},
 	{"cross", func(x, y float64) bool {
-		inHorizontalBar := within(x, crossHalf) && within(y, crossThird/2)
-		inVerticalBar := within(x, crossThird/2) && within(y, crossHalf)
+		inHorizontalBar := isAbsBelow(x, crossHalf) && isAbsBelow(y, crossThird/2)
+		inVerticalBar := isAbsBelow(x, crossThird/2) && isAbsBelow(y, crossHalf)
 		return inHorizontalBar || inVerticalBar
 	}},
 	{"ring", func(x, y float64) bool { // the inner radius is 0.6 of the outer one
@@ -50,16 +50,16 @@ var figures = []figure{
 		return outside <= 1
 	}},
 	{"elbow", func(x, y float64) bool {
-		return within(x, crossHalf) && within(y, crossHalf) && (x < crossThird-crossHalf || y > crossHalf-crossThird)
+		return isAbsBelow(x, crossHalf) && isAbsBelow(y, crossHalf) && (x < crossThird-crossHalf || y > crossHalf-crossThird)
 	}},
 	{"horizontal-bars", func(x, y float64) bool {
-		return within(x, barsHalf) && within(y, barsHalf) && int((y+barsHalf)/barsFifth)%2 == 0
+		return isAbsBelow(x, barsHalf) && isAbsBelow(y, barsHalf) && int((y+barsHalf)/barsFifth)%2 == 0
 	}},
 	{"vertical-bars", func(x, y float64) bool {
-		return within(x, barsHalf) && within(y, barsHalf) && int((x+barsHalf)/barsFifth)%2 == 0
+		return isAbsBelow(x, barsHalf) && isAbsBelow(y, barsHalf) && int((x+barsHalf)/barsFifth)%2 == 0
 	}},
 	{"checkerboard", func(x, y float64) bool {
-		return within(x, crossHalf) && within(y, crossHalf) &&
+		return isAbsBelow(x, crossHalf) && isAbsBelow(y, crossHalf) &&
 			(int((x+crossHalf)/crossThird)+int((y+crossHalf)/crossThird))%2 == 0
 	}},
 }
@@ -73,4 +73,4 @@ var starNormals = [5][2]float64{
 	{-0.9510565162951535, -0.3090169943749474},
 }
 
-func within(v, half float64) bool { return v > -half && v < half }
+func isAbsBelow(v, half float64) bool { return v > -half && v < half }

@@ -14,7 +14,7 @@ import (
 //
 // For an image directory, the notes name images that cannot be read, if checking them is fast.
 func Find(ctx context.Context, name, dir string) (Set, error) {
-	set, root, err := resolve(name, dir)
+	set, root, err := resolveName(name, dir)
 	switch {
 	case err != nil:
 		return Set{}, err
@@ -22,14 +22,14 @@ func Find(ctx context.Context, name, dir string) (Set, error) {
 		if !fileio.IsDir(root) {
 			return Set{}, &MissingError{Set: name, Looked: []string{"the directory " + root}}
 		}
-		folder, err := scanFolder(root)
+		listing, err := scanImageDir(root)
 		if err != nil {
 			return Set{}, err
 		}
-		if err := folder.check(ctx); err != nil {
+		if err := listing.noteUnreadableImages(ctx); err != nil {
 			return Set{}, err
 		}
-		return folder.set(name), nil
+		return listing.toSet(name), nil
 	case set.synthetic:
 		return set.Set, nil
 	}

@@ -25,7 +25,7 @@ const (
 func readIDX(r io.Reader, dims int) (idxArray, error) {
 	var magic [4]byte
 	if n, err := io.ReadFull(r, magic[:]); err != nil {
-		return idxArray{}, fmt.Errorf("the header ends after %d of 4 bytes: %w", n, unexpected(err))
+		return idxArray{}, fmt.Errorf("the header ends after %d of 4 bytes: %w", n, toUnexpectedEOF(err))
 	}
 	if magic[0] != 0 || magic[1] != 0 || magic[3] == 0 || magic[3] > idxMaxDim {
 		return idxArray{}, fmt.Errorf("it starts with % x, which is not an idx header", magic)
@@ -41,11 +41,11 @@ func readIDX(r io.Reader, dims int) (idxArray, error) {
 	for i := range a.dims {
 		var dim [4]byte
 		if _, err := io.ReadFull(r, dim[:]); err != nil {
-			return idxArray{}, fmt.Errorf("the header ends before dimension %d of %d: %w", i+1, dims, unexpected(err))
+			return idxArray{}, fmt.Errorf("the header ends before dimension %d of %d: %w", i+1, dims, toUnexpectedEOF(err))
 		}
 		v := binary.BigEndian.Uint32(dim[:])
 		if v == 0 || int64(v) > idxMax/want {
-			return idxArray{}, fmt.Errorf("dimension %d is %s, which makes the array empty or too large", i+1, grouped(int64(v)))
+			return idxArray{}, fmt.Errorf("dimension %d is %s, which makes the array empty or too large", i+1, formatCount(int64(v)))
 		}
 		a.dims[i] = int(v)
 		want *= int64(v)
@@ -56,9 +56,9 @@ func readIDX(r io.Reader, dims int) (idxArray, error) {
 	}
 	switch got := int64(len(a.data)); {
 	case got < want:
-		return idxArray{}, fmt.Errorf("it holds %s bytes of data, but its header specifies %s: it is truncated", grouped(got), grouped(want))
+		return idxArray{}, fmt.Errorf("it holds %s bytes of data, but its header specifies %s: it is truncated", formatCount(got), formatCount(want))
 	case got > want:
-		return idxArray{}, fmt.Errorf("it holds more than the %s bytes of data that its header specifies", grouped(want))
+		return idxArray{}, fmt.Errorf("it holds more than the %s bytes of data that its header specifies", formatCount(want))
 	}
 	return a, nil
 }

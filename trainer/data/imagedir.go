@@ -9,39 +9,39 @@ import (
 )
 
 const (
-	folderSize     = 64 // default height and width of the images
-	folderChannels = 3
+	defaultImageSize = 64 // default height and width of the images
+	imageDirChannels = 3
 
-	cheapBytes   = 32 << 20 // if the images have at most this size together, check decodes them all
-	cheapHeaders = 5_000    // if there are at most this many images, check reads at least their headers
+	maxDecodeCheckBytes = 32 << 20 // if the images have at most this size together, check decodes them all
+	maxHeaderChecks     = 5_000    // if there are at most this many images, check reads at least their headers
 )
 
-// openFolder reads a directory of images; see [Open] for the layouts. Each image is made square as opts.Crop says, and
+// openImageDir reads a directory of images; see [Open] for the layouts. Each image is made square as opts.Crop says, and
 // resized. Only the requested images are decoded, so Mean and Std are computed from these.
-func openFolder(ctx context.Context, root string, opts Options) (*Dataset, error) {
-	folder, err := scanFolder(root)
+func openImageDir(ctx context.Context, root string, opts Options) (*Dataset, error) {
+	listing, err := scanImageDir(root)
 	if err != nil {
 		return nil, err
 	}
-	size := cmp.Or(opts.Size, folderSize)
-	d := &Dataset{Name: folderPrefix + root, Classes: folder.classes, Channels: folderChannels, Height: size, Width: size, Notes: folder.notes, class: opts.Class}
+	size := cmp.Or(opts.Size, defaultImageSize)
+	d := &Dataset{Name: imageDirPrefix + root, Classes: listing.classes, Channels: imageDirChannels, Height: size, Width: size, Notes: listing.notes, class: opts.Class}
 	if opts.Class != "" {
-		if err := folder.filterClass(opts.Class); err != nil {
+		if err := listing.filterClass(opts.Class); err != nil {
 			return nil, err
 		}
 	}
 	for i, part := range []struct {
-		kind kind
+		kind splitName
 		from fileList
 		n    int
 		to   *Split
-	}{{trainImages, folder.train, opts.Train, &d.Train}, {testImages, folder.test, opts.Test, &d.Test}} {
+	}{{trainImages, listing.train, opts.Train, &d.Train}, {testImages, listing.test, opts.Test, &d.Test}} {
 		files := part.from
 		if part.n > len(files.paths) {
-			return nil, tooFew(d.Name, part.kind, opts.Class, part.n, len(files.paths))
+			return nil, tooFewImagesError(d.Name, part.kind, opts.Class, part.n, len(files.paths))
 		}
 		if part.n > 0 && part.n < len(files.paths) {
-			files = files.take(pick(files.labels, len(folder.classes), part.n, opts.Seed, uint64(i)))
+			files = files.subset(pickBalanced(files.labels, len(listing.classes), part.n, opts.Seed, uint64(i)))
 		}
 		if *part.to, err = readImages(ctx, files, size, opts.Crop); err != nil {
 			return nil, fmt.Errorf("read image directory: %w", err)
@@ -65,16 +65,16 @@ func readImages(ctx context.Context, files fileList, size int, crop Crop) (Split
 	})
 }
 
-// check adds notes about images that cannot be read, if finding them is fast. They are not an error: a trial that does
+// noteUnreadableImages adds notes about images that cannot be read, if finding them is fast. They are not an error: a trial that does
 // not use them can run.
-func (f *imageFolder) check(ctx context.Context) error {
+func (f *imageDir) noteUnreadableImages(ctx context.Context) error {
 	paths := slices.Concat(f.train.paths, f.test.paths)
 	read := func(name string) error {
-		_, err := decode(name)
+		_, err := decodeImage(name)
 		return err
 	}
-	if totalSize(paths) > cheapBytes {
-		if len(paths) > cheapHeaders {
+	if totalSize(paths) > maxDecodeCheckBytes {
+		if len(paths) > maxHeaderChecks {
 			return nil
 		}
 		read = func(name string) error {
@@ -105,7 +105,7 @@ func (f *imageFolder) check(ctx context.Context) error {
 		}
 	}
 	if count > few {
-		f.notes = append(f.notes, fmt.Sprintf("%s more images cannot be read either", grouped(int64(count-few))))
+		f.notes = append(f.notes, fmt.Sprintf("%s more images cannot be read either", formatCount(int64(count-few))))
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func writeClasses(t *testing.T, dir string, n int, classes ...string) {
 	}
 }
 
-func openFolderFor(t *testing.T, root string, opts Options) *Dataset {
+func openImageDirFor(t *testing.T, root string, opts Options) *Dataset {
 	t.Helper()
 	d, err := Open(context.Background(), "folder:"+root, "", opts)
 	if err != nil {
@@ -65,7 +65,7 @@ func tags(d *Dataset, s Split) []int {
 	return out
 }
 
-func TestFolderTrainAndVal(t *testing.T) {
+func TestImageDirTrainAndVal(t *testing.T) {
 	root := t.TempDir()
 	writeClasses(t, filepath.Join(root, "train"), 3, "dog", "cat")
 	writeClasses(t, filepath.Join(root, "val"), 2, "dog", "cat")
@@ -73,7 +73,7 @@ func TestFolderTrainAndVal(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(root, "train", "nothing"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	d := openFolderFor(t, root, Options{Size: 4})
+	d := openImageDirFor(t, root, Options{Size: 4})
 	if !slices.Equal(d.Classes, []string{"cat", "dog"}) || d.Channels != 3 || d.Height != 4 || d.Width != 4 {
 		t.Errorf("classes %v, %d x %d x %d", d.Classes, d.Channels, d.Height, d.Width)
 	}
@@ -86,7 +86,7 @@ func TestFolderTrainAndVal(t *testing.T) {
 
 	// A test directory is preferred to val.
 	writeClasses(t, filepath.Join(root, "test"), 1, "dog")
-	if d = openFolderFor(t, root, Options{Size: 4}); !slices.Equal(d.Test.Labels, []int{1}) {
+	if d = openImageDirFor(t, root, Options{Size: 4}); !slices.Equal(d.Test.Labels, []int{1}) {
 		t.Errorf("with a test folder, test labels are %v", d.Test.Labels)
 	}
 
@@ -109,11 +109,11 @@ func TestFolderTrainAndVal(t *testing.T) {
 }
 
 // Without test images, every tenth of a class is held out.
-func TestFolderHoldsOut(t *testing.T) {
+func TestImageDirHoldsOut(t *testing.T) {
 	for name, inner := range map[string]string{"classes": "", "train only": "train"} {
 		root := t.TempDir()
 		writeClasses(t, filepath.Join(root, inner), 11, "a", "b")
-		d := openFolderFor(t, root, Options{Size: 4})
+		d := openImageDirFor(t, root, Options{Size: 4})
 		if d.Train.Len() != 20 || !slices.Equal(tags(d, d.Test), []int{9, 9}) || !slices.Equal(d.Test.Labels, []int{0, 1}) {
 			t.Errorf("%s: %d training images, test images %v of classes %v", name, d.Train.Len(), tags(d, d.Test), d.Test.Labels)
 		}
@@ -122,7 +122,7 @@ func TestFolderHoldsOut(t *testing.T) {
 	for i := range 10 {
 		writePNG(t, filepath.Join(root, fmt.Sprintf("%d.PNG", i)), picture(4, 4, i))
 	}
-	d := openFolderFor(t, root, Options{Size: 4})
+	d := openImageDirFor(t, root, Options{Size: 4})
 	if !slices.Equal(d.Classes, []string{"images"}) || d.Train.Len() != 9 || !slices.Equal(tags(d, d.Test), []int{9}) {
 		t.Errorf("flat folder: classes %v, %d training images, test images %v", d.Classes, d.Train.Len(), tags(d, d.Test))
 	}
@@ -152,7 +152,7 @@ func TestReadImageCrops(t *testing.T) {
 // The photographs are as wide as they are high: two beside each other, or one above the other, make one that is not.
 func TestCropOfPhotographs(t *testing.T) {
 	const set, side = "folder:dogfaces64", 64
-	photos, err := (&lister{}).images(filepath.Join(realData(t, set), "dogfaces64", "train", "dog"), nil)
+	photos, err := (&lister{}).listImages(filepath.Join(realData(t, set), "dogfaces64", "train", "dog"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -216,7 +216,7 @@ func TestCropOfPhotographs(t *testing.T) {
 }
 
 // The outer quarters of a picture twice as long as it is wide are green: center leaves them out, none keeps them.
-func TestFolderCrop(t *testing.T) {
+func TestImageDirCrop(t *testing.T) {
 	root := t.TempDir()
 	for i, size := range []image.Point{{40, 20}, {20, 40}} {
 		p := image.NewNRGBA(image.Rectangle{Max: size})
@@ -237,7 +237,7 @@ func TestFolderCrop(t *testing.T) {
 		}
 	}
 	for crop, want := range map[Crop]float64{"": 0, CropCenter: 0, CropNone: 0.5} {
-		d := openFolderFor(t, root, Options{Size: 16, Crop: crop})
+		d := openImageDirFor(t, root, Options{Size: 16, Crop: crop})
 		for i := range 2 {
 			green := 0
 			for _, v := range d.Image(d.Train, i)[256:512] {
@@ -252,7 +252,7 @@ func TestFolderCrop(t *testing.T) {
 	wantMessage(t, err, `crop "middle" is neither center nor none`)
 }
 
-func TestFolderBroken(t *testing.T) {
+func TestImageDirBroken(t *testing.T) {
 	var whole bytes.Buffer
 	if err := png.Encode(&whole, picture(40, 40, 1)); err != nil {
 		t.Fatal(err)
@@ -320,12 +320,12 @@ func TestFolderBroken(t *testing.T) {
 }
 
 // Of a class, the images are those that a subset of the whole directory takes, and no other is opened.
-func TestFolderClass(t *testing.T) {
+func TestImageDirClass(t *testing.T) {
 	root := t.TempDir()
 	writeClasses(t, filepath.Join(root, "train"), 8, "cat", "dog")
 	writeClasses(t, filepath.Join(root, "val"), 2, "dog", "cat")
 	writeClasses(t, filepath.Join(root, "train"), 1, "wolf")
-	both := openFolderFor(t, root, Options{Size: 4, Train: 9})
+	both := openImageDirFor(t, root, Options{Size: 4, Train: 9})
 	var dogs []int
 	for i, tag := range tags(both, both.Train) {
 		if both.Train.Labels[i] == 1 {
@@ -336,7 +336,7 @@ func TestFolderClass(t *testing.T) {
 		writeFiles(t, filepath.Join(root, split, "cat"), map[string][]byte{"a.png": []byte("broken")})
 	}
 	for n, want := range map[int][]int{len(dogs): dogs, 0: {0, 1, 2, 3, 4, 5, 6, 7}} {
-		d := openFolderFor(t, root, Options{Size: 4, Class: "dog", Train: n})
+		d := openImageDirFor(t, root, Options{Size: 4, Class: "dog", Train: n})
 		if !slices.Equal(d.Classes, []string{"cat", "dog", "wolf"}) || !slices.Equal(tags(d, d.Train), want) || !slices.Equal(tags(d, d.Test), []int{0, 1}) {
 			t.Errorf("classes %v, training images %v, want %v, test images %v", d.Classes, tags(d, d.Train), want, tags(d, d.Test))
 		}
@@ -346,12 +346,12 @@ func TestFolderClass(t *testing.T) {
 			}
 		}
 	}
-	if d := openFolderFor(t, root, Options{Size: 4, Class: "wolf"}); d.Train.Len() != 1 || d.Test.Len() != 0 {
+	if d := openImageDirFor(t, root, Options{Size: 4, Class: "wolf"}); d.Train.Len() != 1 || d.Test.Len() != 0 {
 		t.Errorf("of wolves there are %d and %d images", d.Train.Len(), d.Test.Len())
 	}
 }
 
-func TestFolderReal(t *testing.T) {
+func TestImageDirReal(t *testing.T) {
 	const set = "folder:dogfaces64"
 	d, err := Open(context.Background(), set, realData(t, set), Options{Train: 100, Test: 50, Size: 32})
 	if err != nil {

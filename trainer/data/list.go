@@ -52,22 +52,22 @@ func List(dir string) ([]Entry, error) {
 	}
 	for _, child := range children {
 		root := filepath.Join(dir, child.Name())
-		if s, err := splitsOf(root); err != nil || s.train == "" {
+		if s, err := findSplitDirs(root); err != nil || s.train == "" {
 			continue // not a directory, or not one with images
 		}
-		e := Entry{Name: folderPrefix + child.Name(), Description: "image directory", Path: root}
-		folder, err := scanFolder(root)
+		e := Entry{Name: imageDirPrefix + child.Name(), Description: "image directory", Path: root}
+		listing, err := scanImageDir(root)
 		if err != nil {
 			e.Problem = err.Error()
 		} else {
 			e.Present = true
-			e.Train = len(folder.train.paths)
-			e.Test = len(folder.test.paths)
-			e.Description = fmt.Sprintf("image directory, classes: %s", enumerate(folder.classes, "and"))
-			if n := len(folder.classes); n > 5 {
+			e.Train = len(listing.train.paths)
+			e.Test = len(listing.test.paths)
+			e.Description = fmt.Sprintf("image directory, classes: %s", joinList(listing.classes, "and"))
+			if n := len(listing.classes); n > 5 {
 				e.Description = fmt.Sprintf("image directory, %d classes", n)
 			}
-			e.Bytes = totalSize(folder.train.paths) + totalSize(folder.test.paths)
+			e.Bytes = totalSize(listing.train.paths) + totalSize(listing.test.paths)
 		}
 		entries = append(entries, e)
 	}

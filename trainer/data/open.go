@@ -36,8 +36,8 @@ const (
 	CropNone   Crop = "none"   // take the whole image, and squeeze its longer side
 )
 
-// known is one set of the registry.
-type known struct {
+// builtinSet is one set of the registry.
+type builtinSet struct {
 	Set
 	description string
 	// open reads the whole set, or handles some of the Options itself.
@@ -46,20 +46,20 @@ type known struct {
 	locate func(dir string) ([]string, error)
 }
 
-var registry = []known{
+var registry = []builtinSet{
 	{
-		Set: Set{Name: "shapes", Classes: shapesClasses(), Channels: 3, Train: evenly(shapesTrain), Test: evenly(shapesTest),
+		Set: Set{Name: "shapes", Classes: shapesClasses(), Channels: 3, Train: equalClassCounts(shapesTrain), Test: equalClassCounts(shapesTest),
 			MinSize: shapesMinSize, MaxSize: shapesMaxSize, synthetic: true},
 		description: "synthetic shapes on random colors, 32x32 in color, 10 classes; generated on use",
 		open:        openShapes,
 	},
 	{
-		Set:         Set{Name: "cifar10", Classes: cifarClasses, Channels: 3, Train: evenly(50_000), Test: evenly(10_000), MinSize: 1, MaxSize: maxSize},
+		Set:         Set{Name: "cifar10", Classes: cifarClasses, Channels: 3, Train: equalClassCounts(50_000), Test: equalClassCounts(10_000), MinSize: 1, MaxSize: maxSize},
 		description: "CIFAR-10, 32x32 in color, 10 classes",
 		open:        openCIFAR10, locate: cifar10Files,
 	},
 	{
-		Set:         Set{Name: "fashion-mnist", Classes: fashionClasses, Channels: 1, Train: evenly(60_000), Test: evenly(10_000), MinSize: 1, MaxSize: maxSize},
+		Set:         Set{Name: "fashion-mnist", Classes: fashionClasses, Channels: 1, Train: equalClassCounts(60_000), Test: equalClassCounts(10_000), MinSize: 1, MaxSize: maxSize},
 		description: "Fashion-MNIST, 28x28 in grayscale, 10 classes",
 		open:        openFashionMNIST,
 		locate: func(dir string) ([]string, error) {
@@ -69,10 +69,10 @@ var registry = []known{
 	},
 }
 
-// evenly divides a number of images between ten classes.
-func evenly(images int) []int { return slices.Repeat([]int{images / 10}, 10) }
+// equalClassCounts divides a number of images between ten classes.
+func equalClassCounts(images int) []int { return slices.Repeat([]int{images / 10}, 10) }
 
-const folderPrefix = "folder:"
+const imageDirPrefix = "folder:"
 
 // maxSize is the largest size in pixels to which images can be resized.
 const maxSize = 1024
@@ -101,11 +101,11 @@ func Names() []string {
 // If files are missing, the error is a [*MissingError]. If a file is broken, the error names it and says what is
 // wrong. If the options ask for something that the set does not have, the error is a [*RequestError].
 func Open(ctx context.Context, name, dir string, opts Options) (*Dataset, error) {
-	set, folder, err := resolve(name, dir)
+	set, root, err := resolveName(name, dir)
 	if err != nil {
 		return nil, err
 	}
-	opts.Class = className(opts.Class)
+	opts.Class = normalizeClassName(opts.Class)
 	if opts.Train < 0 || opts.Test < 0 || opts.Size < 0 {
 		return nil, fmt.Errorf("open dataset %s: numbers of images and image size must not be negative (train %d, test %d, size %d)", name, opts.Train, opts.Test, opts.Size)
 	}
@@ -113,10 +113,10 @@ func Open(ctx context.Context, name, dir string, opts Options) (*Dataset, error)
 		return nil, fmt.Errorf("open dataset %s: crop %q is neither %s nor %s", name, opts.Crop, CropCenter, CropNone)
 	}
 	if opts.Size > maxSize {
-		return nil, noSize(name, opts.Size, 1, maxSize)
+		return nil, unsupportedSizeError(name, opts.Size, 1, maxSize)
 	}
 	if set == nil {
-		return openFolder(ctx, folder, opts)
+		return openImageDir(ctx, root, opts)
 	}
 	if set.synthetic && opts.Class == "" {
 		return set.open(ctx, dir, opts)
@@ -141,27 +141,27 @@ func Open(ctx context.Context, name, dir string, opts Options) (*Dataset, error)
 	return d, nil
 }
 
-// resolve returns the known set with a name, or else the path of an image directory.
-func resolve(name, dir string) (set *known, folder string, err error) {
+// resolveName returns the known set with a name, or else the path of an image directory.
+func resolveName(name, dir string) (set *builtinSet, root string, err error) {
 	for i := range registry {
 		if registry[i].Name == name {
 			return &registry[i], "", nil
 		}
 	}
-	folder, explicit := strings.CutPrefix(name, folderPrefix)
-	if explicit && folder == "" {
+	root, explicit := strings.CutPrefix(name, imageDirPrefix)
+	if explicit && root == "" {
 		return nil, "", fmt.Errorf("dataset %q has no path; hint: write folder:PATH", name)
 	}
 	if explicit || strings.ContainsAny(name, `/\`) || name == "." || name == ".." {
-		if under := filepath.Join(dir, folder); dir != "" && !filepath.IsAbs(folder) && (fileio.IsDir(under) || !fileio.IsDir(folder)) {
-			folder = under
+		if under := filepath.Join(dir, root); dir != "" && !filepath.IsAbs(root) && (fileio.IsDir(under) || !fileio.IsDir(root)) {
+			root = under
 		}
-		return nil, folder, nil
+		return nil, root, nil
 	}
 	hint := ""
 	if dir != "" && fileio.IsDir(filepath.Join(dir, name)) {
-		hint = fmt.Sprintf("for the directory, write %q; ", folderPrefix+name)
-	} else if near := nearest(name, Names()); near != "" {
+		hint = fmt.Sprintf("for the directory, write %q; ", imageDirPrefix+name)
+	} else if near := nearestName(name, Names()); near != "" {
 		hint = fmt.Sprintf("did you mean %q? ", near)
 	}
 	return nil, "", fmt.Errorf("unknown dataset %q; hint: %sthe built-in datasets are %s, and folder:PATH reads a directory of images", name, hint, strings.Join(Names(), ", "))

@@ -32,7 +32,7 @@ func TestOpenUnknown(t *testing.T) {
 }
 
 // An image directory is found under the data directory, from the working directory and by its whole path.
-func TestOpenFolderPaths(t *testing.T) {
+func TestOpenImageDirPaths(t *testing.T) {
 	dir := t.TempDir()
 	writeClasses(t, filepath.Join(dir, "dogs", "train"), 2, "dog")
 	writeClasses(t, filepath.Join(dir, "dogs", "val"), 1, "dog")

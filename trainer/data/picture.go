@@ -20,13 +20,13 @@ import (
 	_ "golang.org/x/image/webp" // registers the format
 )
 
-const folderPixels = 1 << 27 // an image with more pixels is rejected before it is decoded
+const maxImagePixels = 1 << 27 // an image with more pixels is rejected before it is decoded
 
 // readImage decodes a picture into dst, as three planes of size x size. It crops the picture as crop says, and
 // resizes it. The picture is rotated as its Exif data say. Transparent pixels are blended with black, grey becomes
 // three equal channels, and an animation is reduced to its first frame.
 func readImage(dst []uint8, name string, size int, crop Crop) error {
-	picture, err := decode(name)
+	picture, err := decodeImage(name)
 	if err != nil {
 		return err
 	}
@@ -44,13 +44,13 @@ func readImage(dst []uint8, name string, size int, crop Crop) error {
 		for i := range plane {
 			plane[i] = taken.Pix[4*i+c]
 		}
-		r.plane(dst[c*size*size:(c+1)*size*size], plane, scratch)
+		r.resizePlane(dst[c*size*size:(c+1)*size*size], plane, scratch)
 	}
 	return nil
 }
 
-// decode reads a picture and rotates it upright. The error names the file and says what is wrong with it.
-func decode(name string) (image.Image, error) {
+// decodeImage reads a picture and rotates it upright. The error names the file and says what is wrong with it.
+func decodeImage(name string) (image.Image, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
@@ -67,20 +67,20 @@ func decode(name string) (image.Image, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
-	turn := orientation(head)
+	turn := exifOrientation(head)
 	picture, format, err := image.Decode(r)
 	if err != nil {
-		return nil, fmt.Errorf("%s is not a readable image: %w", name, unexpected(err))
+		return nil, fmt.Errorf("%s is not a readable image: %w", name, toUnexpectedEOF(err))
 	}
 	if format == "webp" {
-		fullRange(picture)
+		expandWebPColorRange(picture)
 	}
-	return upright(picture, turn), nil
+	return rotateUpright(picture, turn), nil
 }
 
-// fullRange stretches the colours of a WebP picture in place. WebP stores brightness from 16 to 235, and colour in a
+// expandWebPColorRange stretches the colours of a WebP picture in place. WebP stores brightness from 16 to 235, and colour in a
 // similar range. The decoder keeps these values, but the image package expects the full range of JPEG.
-func fullRange(picture image.Image) {
+func expandWebPColorRange(picture image.Image) {
 	var p *image.YCbCr
 	switch picture := picture.(type) {
 	case *image.YCbCr:
@@ -112,20 +112,20 @@ func checkHeader(f io.ReadSeeker, name string) error {
 		head := make([]byte, 64)
 		if _, seekErr := f.Seek(0, io.SeekStart); seekErr == nil {
 			n, _ := io.ReadFull(f, head) // an empty file is a result, too
-			if is := sniff(head[:n]); is != "" {
-				return fmt.Errorf("%s is not a readable image: %s", name, is)
+			if description := describeNonImage(head[:n]); description != "" {
+				return fmt.Errorf("%s is not a readable image: %s", name, description)
 			}
 		}
-		return fmt.Errorf("%s is not a readable image: %w", name, unexpected(err))
+		return fmt.Errorf("%s is not a readable image: %w", name, toUnexpectedEOF(err))
 	}
-	if config.Width <= 0 || config.Height <= 0 || config.Width > folderPixels/config.Height {
-		return fmt.Errorf("%s has an unsupported size of %dx%d pixels (at most %s in total)", name, config.Width, config.Height, grouped(folderPixels))
+	if config.Width <= 0 || config.Height <= 0 || config.Width > maxImagePixels/config.Height {
+		return fmt.Errorf("%s has an unsupported size of %dx%d pixels (at most %s in total)", name, config.Width, config.Height, formatCount(maxImagePixels))
 	}
 	return nil
 }
 
-// sniff describes contents that often have the name of an image; "" for anything else.
-func sniff(head []byte) string {
+// describeNonImage describes contents that often have the name of an image; "" for anything else.
+func describeNonImage(head []byte) string {
 	text := bytes.ToLower(bytes.TrimSpace(head))
 	switch {
 	case len(head) == 0:
@@ -140,9 +140,9 @@ func sniff(head []byte) string {
 	return ""
 }
 
-// orientation returns the orientation in a JPEG's Exif data (tag 0x0112, from 1 to 8). It returns 1, upright, if
+// exifOrientation returns the orientation in a JPEG's Exif data (tag 0x0112, from 1 to 8). It returns 1, upright, if
 // there is none.
-func orientation(jpeg []byte) int {
+func exifOrientation(jpeg []byte) int {
 	if !bytes.HasPrefix(jpeg, []byte{0xff, 0xd8}) {
 		return 1
 	}
@@ -189,8 +189,8 @@ func tiffOrientation(tiff []byte) int {
 	return 1
 }
 
-// upright rotates and mirrors a picture so that its orientation becomes 1.
-func upright(p image.Image, orientation int) image.Image {
+// rotateUpright rotates and mirrors a picture so that its orientation becomes 1.
+func rotateUpright(p image.Image, orientation int) image.Image {
 	if orientation == 1 {
 		return p
 	}

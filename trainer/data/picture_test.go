@@ -164,7 +164,7 @@ func FuzzOrientation(f *testing.F) {
 	f.Add(whole[:30])
 	f.Add(withOrientation(b.Bytes(), binary.BigEndian, 900))
 	f.Fuzz(func(t *testing.T, content []byte) {
-		if o := orientation(content); o < 1 || o > 8 {
+		if o := exifOrientation(content); o < 1 || o > 8 {
 			t.Errorf("orientation %d", o)
 		}
 	})

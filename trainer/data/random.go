@@ -2,19 +2,19 @@ package data
 
 import "math/bits"
 
-// stream is a counter-based random generator (SplitMix64): value k of a stream is a pure function of key and k. It
+// randomStream is a counter-based random generator (SplitMix64): value k of a stream is a pure function of key and k. It
 // does not use math/rand, because golden files and resumed runs need the same numbers from every later Go release
 // and on every architecture.
-type stream struct{ key, counter uint64 }
+type randomStream struct{ key, counter uint64 }
 
-// newStream returns the stream for a key of several parts, such as (seed, purpose, image). Different parts give
+// newRandomStream returns the stream for a key of several parts, such as (seed, purpose, image). Different parts give
 // independent streams.
-func newStream(parts ...uint64) *stream {
+func newRandomStream(parts ...uint64) *randomStream {
 	key := uint64(len(parts))
 	for _, p := range parts {
-		key = mix(key ^ mix(p+goldenGamma))
+		key = splitMix64(key ^ splitMix64(p+goldenGamma))
 	}
-	return &stream{key: key}
+	return &randomStream{key: key}
 }
 
 // The purposes of streams. They keep different kinds of draws independent when their seeds are equal.
@@ -26,33 +26,33 @@ const (
 
 const goldenGamma = 0x9e3779b97f4a7c15 // 2^64 / the golden ratio, odd
 
-// mix is the finaliser of SplitMix64 (Steele, Lea and Flood 2014; constants of variant 13 by Stafford).
-func mix(z uint64) uint64 {
+// splitMix64 is the finaliser of SplitMix64 (Steele, Lea and Flood 2014; constants of variant 13 by Stafford).
+func splitMix64(z uint64) uint64 {
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb
 	return z ^ z>>31
 }
 
-func (s *stream) next() uint64 {
+func (s *randomStream) next() uint64 {
 	s.counter++
-	return mix(s.key + s.counter*goldenGamma)
+	return splitMix64(s.key + s.counter*goldenGamma)
 }
 
 // intn returns a number in [0, n). Its bias of n/2^64 is negligible for the counts used here.
-func (s *stream) intn(n int) int {
+func (s *randomStream) intn(n int) int {
 	hi, _ := bits.Mul64(s.next(), uint64(n))
 	return int(hi)
 }
 
-// between returns a number in [lo, hi). The conversion prevents a fused multiply-add, which only some architectures
+// uniform returns a number in [lo, hi). The conversion prevents a fused multiply-add, which only some architectures
 // have and which rounds differently.
-func (s *stream) between(lo, hi float64) float64 {
+func (s *randomStream) uniform(lo, hi float64) float64 {
 	unit := float64(s.next()>>11) * 0x1p-53
 	return lo + float64(unit*(hi-lo))
 }
 
 // shuffle permutes p in place (Fisher and Yates).
-func (s *stream) shuffle(p []int) {
+func (s *randomStream) shuffle(p []int) {
 	for i := len(p) - 1; i > 0; i-- {
 		j := s.intn(i + 1)
 		p[i], p[j] = p[j], p[i]
@@ -67,6 +67,6 @@ func Order(n int, seed, epoch uint64) []int {
 	for i := range p {
 		p[i] = i
 	}
-	newStream(purposeOrder, seed, epoch).shuffle(p)
+	newRandomStream(purposeOrder, seed, epoch).shuffle(p)
 	return p
 }

@@ -49,8 +49,8 @@ func newKernel(from, to int) kernel {
 	return k
 }
 
-// plane resizes one plane from src into dst. scratch is reused memory of at least len(columns)·height bytes.
-func (r *resampler) plane(dst, src, scratch []uint8) {
+// resizePlane resizes one plane from src into dst. scratch is reused memory of at least len(columns)·height bytes.
+func (r *resampler) resizePlane(dst, src, scratch []uint8) {
 	toWidth := len(r.columns)
 	for y := range r.height {
 		row, out := src[y*r.width:(y+1)*r.width], scratch[y*toWidth:(y+1)*toWidth]
@@ -89,7 +89,7 @@ func (d *Dataset) resize(ctx context.Context, size int) error {
 		err := parallel(ctx, s.Len(), func(i int) error {
 			scratch := make([]uint8, size*d.Height)
 			for p := i * d.Channels; p < (i+1)*d.Channels; p++ {
-				r.plane(images[p*to:(p+1)*to], s.Images[p*from:(p+1)*from], scratch)
+				r.resizePlane(images[p*to:(p+1)*to], s.Images[p*from:(p+1)*from], scratch)
 			}
 			return nil
 		})

@@ -23,7 +23,7 @@ func TestResamplerEqualsPillow(t *testing.T) {
 		{7, 2, []uint8{102, 97, 109, 160, 180, 169, 186, 168, 175, 118, 87, 119, 214, 149}},
 	} {
 		got := make([]uint8, c.width*c.height)
-		newResampler(width, height, c.width, c.height).plane(got, src, make([]uint8, c.width*height))
+		newResampler(width, height, c.width, c.height).resizePlane(got, src, make([]uint8, c.width*height))
 		if !bytes.Equal(got, c.want) {
 			t.Errorf("to %dx%d: %d, want %d", c.width, c.height, got, c.want)
 		}
@@ -33,14 +33,14 @@ func TestResamplerEqualsPillow(t *testing.T) {
 func TestResamplerKeeps(t *testing.T) {
 	src := counting(12*9, 256)
 	got := make([]uint8, len(src))
-	newResampler(12, 9, 12, 9).plane(got, src, make([]uint8, len(src)))
+	newResampler(12, 9, 12, 9).resizePlane(got, src, make([]uint8, len(src)))
 	if !bytes.Equal(got, src) {
 		t.Error("resizing to the same size changes the image")
 	}
 	for _, v := range []uint8{0, 1, 127, 254, 255} {
 		flat := bytes.Repeat([]byte{v}, 50*41)
 		got := make([]uint8, 64*3)
-		newResampler(50, 41, 64, 3).plane(got, flat, make([]uint8, 64*41))
+		newResampler(50, 41, 64, 3).resizePlane(got, flat, make([]uint8, 64*41))
 		if !bytes.Equal(got, bytes.Repeat([]byte{v}, len(got))) {
 			t.Errorf("an image of %d only becomes %v", v, got)
 		}

@@ -17,19 +17,19 @@ import (
 )
 
 const (
-	folderHoldOut  = 10 // without a directory of test images, every tenth image is a test image
-	folderOneClass = "images"
+	holdOutEvery    = 10 // without a directory of test images, every tenth image is a test image
+	singleClassName = "images"
 )
 
 // The names of the directories of a split, in any letter case. Test images come from the first directory in this order that
 // fits the training images.
 var (
-	trainFolders = []string{"train", "training"}
-	testFolders  = []string{"test", "val", "valid", "validation", "testing", "dev", "eval"}
+	trainDirNames = []string{"train", "training"}
+	testDirNames  = []string{"test", "val", "valid", "validation", "testing", "dev", "eval"}
 )
 
-// imageFolder is the listing of a directory of images: paths and labels, sorted by name.
-type imageFolder struct {
+// imageDir is the listing of a directory of images: paths and labels, sorted by name.
+type imageDir struct {
 	root        string
 	classes     []string
 	train, test fileList
@@ -41,7 +41,7 @@ type fileList struct {
 	labels []int
 }
 
-func (l fileList) take(idx []int) fileList {
+func (l fileList) subset(idx []int) fileList {
 	var out fileList
 	for _, i := range idx {
 		out.paths = append(out.paths, l.paths[i])
@@ -50,14 +50,14 @@ func (l fileList) take(idx []int) fileList {
 	return out
 }
 
-// set returns what is known about the directory, under the name that the user gave it.
-func (f *imageFolder) set(name string) Set {
-	s := Set{Name: name, Channels: folderChannels, MinSize: 1, MaxSize: maxSize, Classes: f.classes, Notes: f.notes}
+// toSet returns what is known about the directory, under the name that the user gave it.
+func (f *imageDir) toSet(name string) Set {
+	s := Set{Name: name, Channels: imageDirChannels, MinSize: 1, MaxSize: maxSize, Classes: f.classes, Notes: f.notes}
 	for _, part := range []struct {
 		labels []int
 		counts *[]int
 	}{{f.train.labels, &s.Train}, {f.test.labels, &s.Test}} {
-		for _, members := range byClass(part.labels, len(f.classes)) {
+		for _, members := range indicesByClass(part.labels, len(f.classes)) {
 			*part.counts = append(*part.counts, len(members))
 		}
 	}
@@ -65,23 +65,23 @@ func (f *imageFolder) set(name string) Set {
 }
 
 // filterClass drops the images of all classes but one.
-func (f *imageFolder) filterClass(class string) error {
+func (f *imageDir) filterClass(class string) error {
 	label := slices.Index(f.classes, class)
 	if label < 0 {
-		return noClass(folderPrefix+f.root, f.classes, class)
+		return unknownClassError(imageDirPrefix+f.root, f.classes, class)
 	}
 	for _, l := range []*fileList{&f.train, &f.test} {
-		*l = l.take(byClass(l.labels, len(f.classes))[label])
+		*l = l.subset(indicesByClass(l.labels, len(f.classes))[label])
 	}
 	return nil
 }
 
-// scanFolder lists the images below root. It opens only files whose extension is unknown, to find out whether they are
+// scanImageDir lists the images below root. It opens only files whose extension is unknown, to find out whether they are
 // images.
-func scanFolder(root string) (*imageFolder, error) {
+func scanImageDir(root string) (*imageDir, error) {
 	info, err := os.Stat(root)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &MissingError{Set: folderPrefix + root, Looked: []string{"the directory " + root}}
+		return nil, &MissingError{Set: imageDirPrefix + root, Looked: []string{"the directory " + root}}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read image directory: %w", err)
@@ -89,43 +89,43 @@ func scanFolder(root string) (*imageFolder, error) {
 	if !info.IsDir() {
 		return nil, fmt.Errorf("read image directory: %s is a file; hint: specify the directory that contains train/CLASS/*.jpg or CLASS/*.jpg", root)
 	}
-	l := &lister{root: root, left: map[string][]string{}}
-	splits, err := splitsOf(root)
+	l := &lister{root: root, skippedByReason: map[string][]string{}}
+	splits, err := findSplitDirs(root)
 	if err != nil {
 		return nil, err
 	}
 	dir := cmp.Or(splits.train, root)
-	train, err := l.classes(dir)
+	train, err := l.listClasses(dir)
 	if err != nil {
 		return nil, err
 	}
 	if len(train.paths) == 0 {
-		return nil, fmt.Errorf("read image directory: no images (%s) in %s or in its class directories%s", formats, dir, l.because())
+		return nil, fmt.Errorf("read image directory: no images (%s) in %s or in its class directories%s", formats, dir, l.skippedFilesSuffix())
 	}
-	f := &imageFolder{root: root, classes: train.classes, train: train.fileList}
+	f := &imageDir{root: root, classes: train.classes, train: train.fileList}
 	if dir != root {
-		err = f.findTest(l, train, splits)
-	} else if inner := train.wrapped(); inner != "" {
-		return nil, fmt.Errorf("read image directory: %s contains only the directory %s, which contains the image directories; hint: write %s%s", root, filepath.Base(inner), folderPrefix, inner)
+		err = f.findTestImages(l, train, splits)
+	} else if inner := train.wrapperDir(); inner != "" {
+		return nil, fmt.Errorf("read image directory: %s contains only the directory %s, which contains the image directories; hint: write %s%s", root, filepath.Base(inner), imageDirPrefix, inner)
 	}
 	if err == nil && len(f.test.paths) == 0 {
-		err = f.holdOut()
+		err = f.holdOutTestImages()
 	}
-	f.notes = l.notes()
+	f.notes = l.skippedFileNotes()
 	return f, err
 }
 
-// splits are the directories below a root that hold its splits.
-type splits struct {
-	train string   // empty: root itself holds the training images
-	test  []string // the best name first
-	other []string // all other directories
+// splitDirs are the directories below a root that hold its splits.
+type splitDirs struct {
+	train     string   // empty: root itself holds the training images
+	test      []string // the best name first
+	otherDirs []string // all other directories
 }
 
-// splitsOf finds the directories of the splits. A directory with the name train is always the training split, and directories
+// findSplitDirs finds the directories of the splits. A directory with the name train is always the training split, and directories
 // with the names of test images beside it are splits, too. Without a directory train, directories with such names could also
 // be classes. They are splits only if there is no other directory beside them.
-func splitsOf(root string) (s splits, err error) {
+func findSplitDirs(root string) (s splitDirs, err error) {
 	entries, err := os.ReadDir(root)
 	if err != nil {
 		return s, fmt.Errorf("read image directory: %w", err)
@@ -137,22 +137,22 @@ func splitsOf(root string) (s splits, err error) {
 		}
 	}
 	rank := func(name string, of []string) int { return slices.Index(of, strings.ToLower(name)) }
-	certain := slices.Contains(names, trainFolders[0])
+	certain := slices.Contains(names, trainDirNames[0])
 	for _, name := range names {
 		switch {
-		case name == trainFolders[0], !certain && rank(name, trainFolders) >= 0 && s.train == "":
+		case name == trainDirNames[0], !certain && rank(name, trainDirNames) >= 0 && s.train == "":
 			s.train = filepath.Join(root, name)
-		case rank(name, testFolders) >= 0:
+		case rank(name, testDirNames) >= 0:
 			s.test = append(s.test, filepath.Join(root, name))
 		default:
-			s.other = append(s.other, filepath.Join(root, name))
+			s.otherDirs = append(s.otherDirs, filepath.Join(root, name))
 		}
 	}
-	if !certain && len(s.other) > 0 {
-		return splits{}, nil
+	if !certain && len(s.otherDirs) > 0 {
+		return splitDirs{}, nil
 	}
 	slices.SortStableFunc(s.test, func(a, b string) int {
-		return rank(filepath.Base(a), testFolders) - rank(filepath.Base(b), testFolders)
+		return rank(filepath.Base(a), testDirNames) - rank(filepath.Base(b), testDirNames)
 	})
 	return s, nil
 }
@@ -160,51 +160,51 @@ func splitsOf(root string) (s splits, err error) {
 // isSplit reports whether a directory has the name of a split.
 func isSplit(name string) bool {
 	name = strings.ToLower(name)
-	return slices.Contains(trainFolders, name) || slices.Contains(testFolders, name)
+	return slices.Contains(trainDirNames, name) || slices.Contains(testDirNames, name)
 }
 
-// findTest takes the test images from the first directory with such a name that fits the training images. It adds notes
+// findTestImages takes the test images from the first directory with such a name that fits the training images. It adds notes
 // about images in other directories.
-func (f *imageFolder) findTest(l *lister, train *classFolders, s splits) error {
+func (f *imageDir) findTestImages(l *lister, train *classDirs, s splitDirs) error {
 	var first error
 	for _, dir := range s.test {
 		if len(f.test.paths) > 0 {
-			s.other = append(s.other, dir)
+			s.otherDirs = append(s.otherDirs, dir)
 			continue
 		}
-		test, err := l.classes(dir)
+		test, err := l.listClasses(dir)
 		switch {
 		case err != nil:
 		case len(test.paths) == 0:
-			err = fmt.Errorf("read image directory: no images (%s) in the subdirectories of %s%s", formats, dir, l.because())
+			err = fmt.Errorf("read image directory: no images (%s) in the subdirectories of %s%s", formats, dir, l.skippedFilesSuffix())
 		default:
 			f.test, err = test.relabel(train)
 		}
 		if err != nil {
 			first = cmp.Or(first, err)
-			s.other = append(s.other, dir)
+			s.otherDirs = append(s.otherDirs, dir)
 		}
 	}
 	if len(f.test.paths) == 0 && first != nil {
 		return first
 	}
-	for _, dir := range s.other {
-		paths, err := (&lister{root: f.root, left: map[string][]string{}}).images(dir, nil)
+	for _, dir := range s.otherDirs {
+		paths, err := (&lister{root: f.root, skippedByReason: map[string][]string{}}).listImages(dir, nil)
 		if err == nil && len(paths) > 0 {
-			l.leave(fmt.Sprintf("directory %s is used neither for training nor for test images", filepath.Base(dir)), paths...)
+			l.recordSkipped(fmt.Sprintf("directory %s is used neither for training nor for test images", filepath.Base(dir)), paths...)
 		}
 	}
 	return nil
 }
 
-// holdOut moves every tenth image of each class from train to test.
-func (f *imageFolder) holdOut() error {
+// holdOutTestImages moves every tenth image of each class from train to test.
+func (f *imageDir) holdOutTestImages() error {
 	all := f.train
 	f.train = fileList{}
 	seen := make([]int, len(f.classes))
 	for i, l := range all.labels {
 		to := &f.train
-		if seen[l]%folderHoldOut == folderHoldOut-1 {
+		if seen[l]%holdOutEvery == holdOutEvery-1 {
 			to = &f.test
 		}
 		seen[l]++
@@ -218,29 +218,29 @@ func (f *imageFolder) holdOut() error {
 	return nil
 }
 
-// classFolders is the contents of a split's directory: either one directory of images for each class, or only images, as a
+// classDirs is the contents of a split's directory: either one directory of images for each class, or only images, as a
 // single class.
-type classFolders struct {
+type classDirs struct {
 	dir     string
 	flat    bool // only images
 	classes []string
 	fileList
 }
 
-// classes lists the images in dir's directories, one directory for each class, or the images in dir itself. It fails if there
+// listClasses lists the images in dir's directories, one directory for each class, or the images in dir itself. It fails if there
 // are both.
-func (l *lister) classes(dir string) (*classFolders, error) {
+func (l *lister) listClasses(dir string) (*classDirs, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, fmt.Errorf("read image directory: %w", err)
 	}
-	c := &classFolders{dir: dir}
+	c := &classDirs{dir: dir}
 	for _, e := range entries { // sorted by name
 		class := e.Name()
 		if !fileio.IsDir(filepath.Join(dir, class)) || strings.HasPrefix(class, ".") {
 			continue
 		}
-		paths, err := l.images(filepath.Join(dir, class), nil)
+		paths, err := l.listImages(filepath.Join(dir, class), nil)
 		if err != nil {
 			return nil, err
 		}
@@ -248,12 +248,12 @@ func (l *lister) classes(dir string) (*classFolders, error) {
 			continue
 		}
 		if dir == l.root && isSplit(class) && filepath.Dir(paths[0]) != filepath.Join(dir, class) {
-			l.leave(fmt.Sprintf("%s contains image directories, but there is no directory train next to it", class), paths...)
+			l.recordSkipped(fmt.Sprintf("%s contains image directories, but there is no directory train next to it", class), paths...)
 			continue
 		}
 		c.add(class, paths)
 	}
-	own, _, err := l.files(dir)
+	own, _, err := l.listDir(dir)
 	if err != nil || len(own) == 0 {
 		return c, err
 	}
@@ -266,25 +266,25 @@ func (l *lister) classes(dir string) (*classFolders, error) {
 			"hint: move the images into class directories, or move one of the two elsewhere", dir, SomeOf(names), SomeOf(c.classes))
 	}
 	c.flat = true
-	c.add(folderOneClass, own)
+	c.add(singleClassName, own)
 	return c, nil
 }
 
-func (c *classFolders) add(class string, paths []string) {
+func (c *classDirs) add(class string, paths []string) {
 	for _, p := range paths {
 		c.paths = append(c.paths, p)
 		c.labels = append(c.labels, len(c.classes))
 	}
-	c.classes = append(c.classes, className(class))
+	c.classes = append(c.classes, normalizeClassName(class))
 }
 
-// className normalises a name to the form in which users type it. macOS stores accented letters as two characters
+// normalizeClassName normalises a name to the form in which users type it. macOS stores accented letters as two characters
 // ("e" and an accent), and files copied from there keep such names.
-func className(name string) string { return norm.NFC.String(name) }
+func normalizeClassName(name string) string { return norm.NFC.String(name) }
 
-// wrapped returns the directory of the only class, if it has no images of its own but several directories of images, or one
+// wrapperDir returns the directory of the only class, if it has no images of its own but several directories of images, or one
 // with the name of a split. These are more likely to be the classes or splits. Otherwise wrapped returns "".
-func (c *classFolders) wrapped() string {
+func (c *classDirs) wrapperDir() string {
 	if c.flat || len(c.classes) != 1 {
 		return ""
 	}
@@ -306,7 +306,7 @@ func (c *classFolders) wrapped() string {
 }
 
 // relabel returns the images with the labels that the training images have for the same classes.
-func (c *classFolders) relabel(train *classFolders) (fileList, error) {
+func (c *classDirs) relabel(train *classDirs) (fileList, error) {
 	labels := make([]int, len(c.classes))
 	for i, class := range c.classes {
 		labels[i] = slices.Index(train.classes, class)
@@ -334,33 +334,33 @@ func (c *classFolders) relabel(train *classFolders) (fileList, error) {
 const formats = ".jpg, .jpeg, .png, .gif, .bmp, .tif, .tiff or .webp"
 
 var (
-	readable = []string{".jpg", ".jpeg", ".jpe", ".jfif", ".png", ".gif", ".bmp", ".tif", ".tiff", ".webp"}
-	unread   = []string{".avif", ".heic", ".heif", ".jp2", ".j2k", ".jxl", ".svg", ".ico", ".psd", ".tga", ".exr", ".hdr",
+	supportedExtensions   = []string{".jpg", ".jpeg", ".jpe", ".jfif", ".png", ".gif", ".bmp", ".tif", ".tiff", ".webp"}
+	unsupportedExtensions = []string{".avif", ".heic", ".heif", ".jp2", ".j2k", ".jxl", ".svg", ".ico", ".psd", ".tga", ".exr", ".hdr",
 		".pbm", ".pgm", ".ppm", ".pnm", ".raw", ".dng", ".cr2", ".cr3", ".nef", ".arw"}
 )
 
 // lister lists images, and records which files it leaves out.
 type lister struct {
-	root string
-	left map[string][]string // paths relative to root, by the reason
+	root            string
+	skippedByReason map[string][]string // paths relative to root, by the reason
 }
 
-// images returns the images in dir, sorted by name, followed by the images in its directories. above are the directories
+// listImages returns the images in dir, sorted by name, followed by the images in its directories. above are the directories
 // around dir. They serve to detect links that lead in a circle.
-func (l *lister) images(dir string, above []os.FileInfo) ([]string, error) {
+func (l *lister) listImages(dir string, ancestors []os.FileInfo) ([]string, error) {
 	here, err := os.Stat(dir)
 	if err != nil {
 		return nil, fmt.Errorf("read image directory: %w", err)
 	}
-	if slices.ContainsFunc(above, func(a os.FileInfo) bool { return os.SameFile(a, here) }) {
+	if slices.ContainsFunc(ancestors, func(a os.FileInfo) bool { return os.SameFile(a, here) }) {
 		return nil, nil
 	}
-	paths, folders, err := l.files(dir)
+	paths, subdirs, err := l.listDir(dir)
 	if err != nil {
 		return nil, err
 	}
-	for _, folder := range folders {
-		more, err := l.images(folder, append(slices.Clone(above), here))
+	for _, subdir := range subdirs {
+		more, err := l.listImages(subdir, append(slices.Clone(ancestors), here))
 		if err != nil {
 			return nil, err
 		}
@@ -369,9 +369,9 @@ func (l *lister) images(dir string, above []os.FileInfo) ([]string, error) {
 	return paths, nil
 }
 
-// files returns the images directly in dir, and the directories in dir, both sorted by name. It ignores hidden files.
+// listDir returns the images directly in dir, and the directories in dir, both sorted by name. It ignores hidden files.
 // macOS leaves such a file beside every image on disks of other systems.
-func (l *lister) files(dir string) (images, folders []string, err error) {
+func (l *lister) listDir(dir string) (images, subdirs []string, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, nil, fmt.Errorf("read image directory: %w", err)
@@ -381,27 +381,27 @@ func (l *lister) files(dir string) (images, folders []string, err error) {
 		if strings.HasPrefix(e.Name(), ".") {
 			continue
 		}
-		isFolder := e.IsDir()
+		isSubdir := e.IsDir()
 		if e.Type()&fs.ModeSymlink != 0 {
 			target, err := os.Stat(name)
 			if err != nil {
-				l.leave("the links are broken", name)
+				l.recordSkipped("the links are broken", name)
 				continue
 			}
-			isFolder = target.IsDir()
+			isSubdir = target.IsDir()
 		}
 		switch {
-		case isFolder:
-			folders = append(folders, name)
-		case slices.Contains(readable, ending):
+		case isSubdir:
+			subdirs = append(subdirs, name)
+		case slices.Contains(supportedExtensions, ending):
 			images = append(images, name)
-		case slices.Contains(unread, ending):
-			l.leave("this format is not supported; convert the images to JPEG or PNG", name)
+		case slices.Contains(unsupportedExtensions, ending):
+			l.recordSkipped("this format is not supported; convert the images to JPEG or PNG", name)
 		case isImage(name): // recognised by its contents, for instance if it has no extension
 			images = append(images, name)
 		}
 	}
-	return images, folders, nil
+	return images, subdirs, nil
 }
 
 // isImage reports whether a file has the header of an image that can be read.
@@ -415,32 +415,32 @@ func isImage(name string) bool {
 	return err == nil
 }
 
-func (l *lister) leave(reason string, paths ...string) {
+func (l *lister) recordSkipped(reason string, paths ...string) {
 	for _, p := range paths {
 		if below, err := filepath.Rel(l.root, p); err == nil {
 			p = below
 		}
-		l.left[reason] = append(l.left[reason], p)
+		l.skippedByReason[reason] = append(l.skippedByReason[reason], p)
 	}
 }
 
-// notes returns one note for each reason why files were left out.
-func (l *lister) notes() []string {
+// skippedFileNotes returns one note for each reason why files were left out.
+func (l *lister) skippedFileNotes() []string {
 	var notes []string
-	for reason, paths := range l.left {
-		verb := "files are"
+	for reason, paths := range l.skippedByReason {
+		subject := "files are"
 		if len(paths) == 1 {
-			verb = "file is"
+			subject = "file is"
 		}
-		notes = append(notes, fmt.Sprintf("%s %s skipped (%s): %s", grouped(int64(len(paths))), verb, SomeOf(paths), reason))
+		notes = append(notes, fmt.Sprintf("%s %s skipped (%s): %s", formatCount(int64(len(paths))), subject, SomeOf(paths), reason))
 	}
 	slices.Sort(notes)
 	return notes
 }
 
-// because returns the notes as an addition to an error that says that no images were found.
-func (l *lister) because() string {
-	if notes := l.notes(); len(notes) > 0 {
+// skippedFilesSuffix returns the notes as an addition to an error that says that no images were found.
+func (l *lister) skippedFilesSuffix() string {
+	if notes := l.skippedFileNotes(); len(notes) > 0 {
 		return "; " + strings.Join(notes, "; ")
 	}
 	return ""

@@ -67,7 +67,7 @@ func TestNothingVanishes(t *testing.T) {
 					writeFiles(t, filepath.Dir(at), map[string][]byte{filepath.Base(at): []byte("text\n")})
 				}
 			}
-			d := openFolderFor(t, root, Options{Size: 4})
+			d := openImageDirFor(t, root, Options{Size: 4})
 			if got := strings.Join(d.Classes, " "); got != c.classes || d.Train.Len() != c.train || d.Test.Len() != c.test {
 				t.Errorf("classes %q, %d and %d images, want %q, %d and %d", got, d.Train.Len(), d.Test.Len(), c.classes, c.train, c.test)
 			}
@@ -109,7 +109,7 @@ func TestAccents(t *testing.T) {
 		if errs := set.Check(Options{Class: class}); len(errs) > 0 {
 			t.Errorf("class %+q: %v", class, errs)
 		}
-		if d := openFolderFor(t, root, Options{Size: 4, Class: class}); d.Train.Len() != 3 || d.Test.Len() != 1 {
+		if d := openImageDirFor(t, root, Options{Size: 4, Class: class}); d.Train.Len() != 3 || d.Test.Len() != 1 {
 			t.Errorf("class %+q has %d and %d images", class, d.Train.Len(), d.Test.Len())
 		}
 	}
@@ -136,7 +136,7 @@ func TestLinks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	f, err := scanFolder(root)
+	f, err := scanImageDir(root)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,12 +148,12 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestWrappedFolder checks that the user is pointed to the subdirectory if that holds the classes.
-func TestWrappedFolder(t *testing.T) {
+// TestWrappedImageDir checks that the user is pointed to the subdirectory if that holds the classes.
+func TestWrappedImageDir(t *testing.T) {
 	for _, inner := range []string{"", "train"} {
 		root := t.TempDir()
 		writeClasses(t, filepath.Join(root, "pets", inner), 10, "cat", "dog")
-		_, err := scanFolder(root)
+		_, err := scanImageDir(root)
 		wantMessage(t, err, "contains only the directory pets", "write folder:"+filepath.Join(root, "pets"))
 	}
 }

@@ -22,19 +22,19 @@ type Set struct {
 // Known returns what is known about a set without opening any file. For a wrong name it returns the same error as
 // [Open].
 func Known(name string) (Set, error) {
-	set, _, err := resolve(name, "")
+	set, _, err := resolveName(name, "")
 	switch {
 	case err != nil:
 		return Set{}, err
 	case set == nil:
-		return Set{Name: name, Channels: folderChannels, MinSize: 1, MaxSize: maxSize}, nil
+		return Set{Name: name, Channels: imageDirChannels, MinSize: 1, MaxSize: maxSize}, nil
 	}
 	return set.Set, nil
 }
 
 // Images returns how many training and test images [Open] would return; 0 if the number is unknown.
 func (s Set) Images(o Options) (train, test int) {
-	o.Class = className(o.Class)
+	o.Class = normalizeClassName(o.Class)
 	train, test = s.count(o.Class)
 	if o.Train > 0 {
 		train = o.Train
@@ -62,23 +62,23 @@ func sum(counts []int) (total int) {
 
 // Check returns an error for each request in o that the set cannot meet, as far as its contents are known.
 func (s Set) Check(o Options) []*RequestError {
-	o.Class = className(o.Class)
+	o.Class = normalizeClassName(o.Class)
 	if o.Class != "" && s.Classes != nil && !slices.Contains(s.Classes, o.Class) {
-		return []*RequestError{noClass(s.Name, s.Classes, o.Class)}
+		return []*RequestError{unknownClassError(s.Name, s.Classes, o.Class)}
 	}
 	var errs []*RequestError
 	train, test := s.count(o.Class)
 	limited := s.Classes != nil && (!s.synthetic || o.Class != "")
 	for _, part := range []struct {
-		kind        kind
+		kind        splitName
 		asked, have int
 	}{{trainImages, o.Train, train}, {testImages, o.Test, test}} {
 		if part.asked < 0 || (limited && part.asked > part.have) {
-			errs = append(errs, tooFew(s.Name, part.kind, o.Class, part.asked, part.have))
+			errs = append(errs, tooFewImagesError(s.Name, part.kind, o.Class, part.asked, part.have))
 		}
 	}
 	if o.Size != 0 && (o.Size < s.MinSize || o.Size > s.MaxSize) {
-		errs = append(errs, noSize(s.Name, o.Size, s.MinSize, s.MaxSize))
+		errs = append(errs, unsupportedSizeError(s.Name, o.Size, s.MinSize, s.MaxSize))
 	}
 	if len(errs) == 0 {
 		train, test = s.Images(o)

@@ -24,7 +24,7 @@ func openShapes(ctx context.Context, _ string, opts Options) (*Dataset, error) {
 	train := cmp.Or(opts.Train, shapesTrain)
 	test := cmp.Or(opts.Test, shapesTest)
 	if size < shapesMinSize || size > shapesMaxSize {
-		return nil, noSize("shapes", size, shapesMinSize, shapesMaxSize)
+		return nil, unsupportedSizeError("shapes", size, shapesMinSize, shapesMaxSize)
 	}
 	if err := checkMemory("shapes", train+test, 3, size); err != nil {
 		return nil, err
@@ -53,33 +53,33 @@ func drawSplit(ctx context.Context, n, size int, seed, split uint64) (Split, err
 	s := Split{Images: make([]uint8, n*3*size*size), Labels: make([]int, n)}
 	err := parallel(ctx, n, func(i int) error {
 		s.Labels[i] = i % len(figures)
-		drawShape(s.Images[i*3*size*size:(i+1)*3*size*size], size, figures[s.Labels[i]], newStream(purposeShapes, seed, split, uint64(i)))
+		drawShape(s.Images[i*3*size*size:(i+1)*3*size*size], size, figures[s.Labels[i]], newRandomStream(purposeShapes, seed, split, uint64(i)))
 		return nil
 	})
 	return s, err
 }
 
 // drawShape draws one picture into img, a CHW image of 3 channels. Its arithmetic rounds every product separately,
-// by conversions to float64 (see between). So the bytes do not depend on the architecture.
-func drawShape(img []uint8, size int, f figure, rnd *stream) {
+// by conversions to float64 (see uniform). So the bytes do not depend on the architecture.
+func drawShape(img []uint8, size int, f figure, rnd *randomStream) {
 	// Units are pixels. side is the square root of the shape's area. jitter is how far the centre may move without
 	// any figure leaving the image. It is the same for all figures, although some are smaller, because otherwise
 	// the position would reveal the class.
 	unit := float64(size)
-	side := rnd.between(0.33, 0.46) * unit
+	side := rnd.uniform(0.33, 0.46) * unit
 	jitter := 0.5*unit - float64(figureReach*side)
-	cx := 0.5*unit + rnd.between(-jitter, jitter)
-	cy := 0.5*unit + rnd.between(-jitter, jitter)
+	cx := 0.5*unit + rnd.uniform(-jitter, jitter)
+	cy := 0.5*unit + rnd.uniform(-jitter, jitter)
 
 	// Rotate by at most 17 degrees either way. The formula uses the tangent of half the angle, because library
 	// functions for sines may round differently.
-	t := rnd.between(-0.15, 0.15)
+	t := rnd.uniform(-0.15, 0.15)
 	tt := float64(t * t)
 	cos, sin := (1-tt)/(1+tt), 2*t/(1+tt)
 
 	back, fore := drawColours(rnd)
-	tiltX, tiltY := rnd.between(-30, 30)/unit, rnd.between(-30, 30)/unit // shading of the whole picture
-	noise := rnd.between(4, 24)
+	tiltX, tiltY := rnd.uniform(-30, 30)/unit, rnd.uniform(-30, 30)/unit // shading of the whole picture
+	noise := rnd.uniform(4, 24)
 
 	reach := figureReach * side
 	plane := size * size
@@ -92,7 +92,7 @@ func drawShape(img []uint8, size int, f figure, rnd *stream) {
 				for _, dy := range subsamples {
 					for _, dx := range subsamples {
 						u, v := (px+dx)/side, (py+dy)/side
-						if f.inside(dot(cos, u, sin, v), dot(cos, v, -sin, u)) {
+						if f.contains(dot(cos, u, sin, v), dot(cos, v, -sin, u)) {
 							covered++
 						}
 					}
@@ -112,12 +112,12 @@ func drawShape(img []uint8, size int, f figure, rnd *stream) {
 
 // drawColours draws the colours of background and figure. A quarter of the pictures are grey. In at least one
 // channel the two colours differ by a quarter of the range or more.
-func drawColours(rnd *stream) (back, fore [3]float64) {
+func drawColours(rnd *randomStream) (back, fore [3]float64) {
 	grey := rnd.intn(4) == 0
 	for {
 		contrast := 0.0
 		for c := range 3 {
-			back[c], fore[c] = rnd.between(0, 255), rnd.between(0, 255)
+			back[c], fore[c] = rnd.uniform(0, 255), rnd.uniform(0, 255)
 			if grey && c > 0 {
 				back[c], fore[c] = back[0], fore[0]
 			}

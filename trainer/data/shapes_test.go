@@ -83,7 +83,7 @@ func TestFiguresHaveEqualAreas(t *testing.T) {
 		for i := -n; i < n; i++ {
 			for j := -n; j < n; j++ {
 				x, y := (float64(i)+0.5)/n, (float64(j)+0.5)/n
-				if f.inside(x, y) {
+				if f.contains(x, y) {
 					inside++
 					reach = max(reach, math.Hypot(x, y))
 				}

@@ -20,14 +20,14 @@ func (d *Dataset) Subset(train, test int, seed uint64) (*Dataset, error) {
 	return &out, nil
 }
 
-func (d *Dataset) subset(s Split, k kind, n int, seed, split uint64) (Split, error) {
+func (d *Dataset) subset(s Split, k splitName, n int, seed, split uint64) (Split, error) {
 	switch {
 	case n < 0 || n > s.Len():
-		return Split{}, tooFew(d.Name, k, d.class, n, s.Len())
+		return Split{}, tooFewImagesError(d.Name, k, d.class, n, s.Len())
 	case n == 0 || n == s.Len():
 		return s, nil
 	}
-	return d.take(s, pick(s.Labels, len(d.Classes), n, seed, split)), nil
+	return d.selectImages(s, pickBalanced(s.Labels, len(d.Classes), n, seed, split)), nil
 }
 
 // Spread returns the indices of n images of a split of this set, evenly over the classes. It takes one image of each
@@ -41,7 +41,7 @@ func (d *Dataset) Spread(s Split, n int) []int {
 		}
 		return idx
 	}
-	return roundRobin(byClass(s.Labels, len(d.Classes)), n)
+	return roundRobin(indicesByClass(s.Labels, len(d.Classes)), n)
 }
 
 // filterClass returns a set with the images of one class. Classes and labels stay those of d. The test split may be empty.
@@ -49,7 +49,7 @@ func (d *Dataset) Spread(s Split, n int) []int {
 func (d *Dataset) filterClass(class string) (*Dataset, error) {
 	label := slices.Index(d.Classes, class)
 	if label < 0 {
-		return nil, noClass(d.Name, d.Classes, class)
+		return nil, unknownClassError(d.Name, d.Classes, class)
 	}
 	out := *d
 	out.class = class
@@ -57,14 +57,14 @@ func (d *Dataset) filterClass(class string) (*Dataset, error) {
 		from Split
 		to   *Split
 	}{{d.Train, &out.Train}, {d.Test, &out.Test}} {
-		members := byClass(part.from.Labels, len(d.Classes))[label]
-		*part.to = d.take(part.from, members)
+		members := indicesByClass(part.from.Labels, len(d.Classes))[label]
+		*part.to = d.selectImages(part.from, members)
 	}
 	return &out, nil
 }
 
-// take returns the images idx of a split.
-func (d *Dataset) take(s Split, idx []int) Split {
+// selectImages returns the images idx of a split.
+func (d *Dataset) selectImages(s Split, idx []int) Split {
 	out := Split{Images: make([]uint8, 0, len(idx)*d.ImageLen()), Labels: make([]int, 0, len(idx))}
 	for _, i := range idx {
 		out.Images = append(out.Images, d.Image(s, i)...)
@@ -73,19 +73,19 @@ func (d *Dataset) take(s Split, idx []int) Split {
 	return out
 }
 
-// pick returns the indices of n of the images with the given labels. It takes one image of each class in turn, and
+// pickBalanced returns the indices of n of the images with the given labels. It takes one image of each class in turn, and
 // skips classes that have run out. The order within a class depends on the seed and the split. n must be at most
 // len(labels).
-func pick(labels []int, classes, n int, seed, split uint64) []int {
-	members := byClass(labels, classes)
+func pickBalanced(labels []int, classes, n int, seed, split uint64) []int {
+	members := indicesByClass(labels, classes)
 	for class, m := range members {
-		newStream(purposeSubset, seed, split, uint64(class)).shuffle(m)
+		newRandomStream(purposeSubset, seed, split, uint64(class)).shuffle(m)
 	}
 	return roundRobin(members, n)
 }
 
-// byClass returns the indices of each class's images, in stored order.
-func byClass(labels []int, classes int) [][]int {
+// indicesByClass returns the indices of each class's images, in stored order.
+func indicesByClass(labels []int, classes int) [][]int {
 	members := make([][]int, classes)
 	for i, l := range labels {
 		members[l] = append(members[l], i)

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// grouped formats a count with commas between thousands.
-func grouped(n int64) string {
+// formatCount formats a count with commas between thousands.
+func formatCount(n int64) string {
 	s := strconv.FormatInt(n, 10)
 	sign := ""
 	if strings.HasPrefix(s, "-") {
@@ -18,8 +18,8 @@ func grouped(n int64) string {
 	return sign + s
 }
 
-// nearest returns the known name that is closest to an unknown one; "" if none is close enough.
-func nearest(name string, known []string) string {
+// nearestName returns the known name that is closest to an unknown one; "" if none is close enough.
+func nearestName(name string, known []string) string {
 	best, least := "", len(name)/3+2
 	for _, k := range known {
 		if len(name) >= 3 && strings.Contains(k, strings.ToLower(name)) {

@@ -17,7 +17,7 @@ func (c cifarReader) unpack(d *Dataset, dir string) {
 	if info, err := os.Stat(dir); err != nil || info.Mode()&0o222 == 0 {
 		return // root could write here, but somebody marked the directory as read-only
 	}
-	part := filepath.Join(dir, cifarFolder+".part")
+	part := filepath.Join(dir, cifarDir+".part")
 	others, err := filepath.Glob(part + "*")
 	if err != nil {
 		return // dir is not a valid pattern for Glob
@@ -41,7 +41,7 @@ func (c cifarReader) unpack(d *Dataset, dir string) {
 			return
 		}
 	}
-	_ = os.Rename(temporary, filepath.Join(dir, cifarFolder)) // fails if another process has created the directory meanwhile
+	_ = os.Rename(temporary, filepath.Join(dir, cifarDir)) // fails if another process has created the directory meanwhile
 }
 
 // writeFile writes one file of the set and syncs it. Without the sync, a crash could leave a short file that looks
@@ -51,7 +51,7 @@ func (c cifarReader) writeFile(name string, d *Dataset, file int) error {
 	if err != nil {
 		return err
 	}
-	split, first := c.place(d, file)
+	split, first := c.splitAndOffset(d, file)
 	content := make([]byte, 0, c.records*cifarRecord)
 	for i := first; i < first+c.records; i++ {
 		content = append(content, byte(split.Labels[i]))

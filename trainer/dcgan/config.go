@@ -75,7 +75,7 @@ type Config struct {
 // NewConfig checks a trial's parameters and returns their configuration. It opens no file.
 func NewConfig(params map[string]any) (Config, error) { return steps.Config(Trainer(), params) }
 
-func fromValues(v trainer.Values) (Config, error) {
+func configFromValues(v trainer.Values) (Config, error) {
 	c := Config{
 		Dataset:               v.String("dataset"),
 		ImageClass:            v.String("image_class"),
@@ -121,8 +121,8 @@ func fromValues(v trainer.Values) (Config, error) {
 	if c.TrainImages > 0 && c.TrainImages < 2 {
 		add("train_images: %d is too few for batch statistics (use at least 2, or 0 for all)", c.TrainImages)
 	}
-	if len(errs) == 0 { // checkSize needs sizes that are powers of two
-		errs = append(errs, c.checkSize())
+	if len(errs) == 0 { // checkFitsInMemory needs sizes that are powers of two
+		errs = append(errs, c.checkFitsInMemory())
 	}
 	return c, trainer.Join(errs...)
 }
@@ -130,28 +130,28 @@ func fromValues(v trainer.Values) (Config, error) {
 // hasMapping reports whether the generator has a mapping network.
 func (c *Config) hasMapping() bool { return c.Generator != plainGenerator }
 
-// request returns what the configuration asks of its dataset.
-func (c *Config) request() data.Options {
+// dataOptions returns what the configuration asks of its dataset.
+func (c *Config) dataOptions() data.Options {
 	return data.Options{Train: c.TrainImages, Size: c.ImageSize, Crop: c.Crop, Class: c.ImageClass}
 }
 
 // checkData returns an error for each request that the dataset cannot meet.
 func (c *Config) checkData(set data.Set) []error {
-	errs := trainer.CheckData(set, c.request(), c.BatchSize)
+	errs := trainer.CheckData(set, c.dataOptions(), c.BatchSize)
 	if set.Channels == 1 {
 		errs = append(errs, fmt.Errorf("dataset: %s has one channel, but dcgan needs three (use a dataset of color images)", set.Name))
 	}
 	if len(errs) > 0 || set.Classes == nil {
 		return errs
 	}
-	if err := c.checkCounts(set.Images(c.request())); err != nil {
+	if err := c.checkImageCounts(set.Images(c.dataOptions())); err != nil {
 		return []error{err}
 	}
 	return nil
 }
 
-// checkCounts returns an error if there are too few images to train on.
-func (c *Config) checkCounts(train, test int) error {
+// checkImageCounts returns an error if there are too few images to train on.
+func (c *Config) checkImageCounts(train, test int) error {
 	switch {
 	case train < 2:
 		return fmt.Errorf("dataset: %s has %d training images, want at least 2", c.Dataset, train)
@@ -169,15 +169,15 @@ const (
 	maxActivations = 1 << 31
 )
 
-// checkSize returns an error for networks that could not fit into memory.
-func (c *Config) checkSize() error {
+// checkFitsInMemory returns an error for networks that could not fit into memory.
+func (c *Config) checkFitsInMemory() error {
 	var errs []error
 	for _, n := range []struct {
 		param    string
 		features int
 	}{{"generator_features", c.GeneratorFeatures}, {"discriminator_features", c.DiscriminatorFeatures}} {
-		inner, outer := c.featuresAt(smallest, n.features), c.featuresAt(2*smallest, n.features)
-		weights := float64(smallest*smallest*inner) * float64(max(outer, c.LatentDim))
+		inner, outer := c.featuresAt(minMapSize, n.features), c.featuresAt(2*minMapSize, n.features)
+		weights := float64(minMapSize*minMapSize*inner) * float64(max(outer, c.LatentDim))
 		if weights > maxWeights {
 			errs = append(errs, fmt.Errorf("%s: %d maps at %d pixels make a layer of %.3g weights, more than %d (use fewer)", n.param, n.features, c.ImageSize, weights, maxWeights))
 		}
@@ -189,7 +189,7 @@ func (c *Config) checkSize() error {
 	}
 	widest := max(c.MappingWidth, c.LatentDim)
 	if c.Generator == adainGenerator { // its first layer projects w
-		widest = max(widest, smallest*smallest*c.featuresAt(smallest, c.GeneratorFeatures))
+		widest = max(widest, minMapSize*minMapSize*c.featuresAt(minMapSize, c.GeneratorFeatures))
 	}
 	if weights := float64(c.MappingWidth) * float64(widest); c.hasMapping() && weights > maxWeights {
 		errs = append(errs, fmt.Errorf("mapping_width: %d makes a layer of %.3g weights, more than %d (use a smaller width)", c.MappingWidth, weights, maxWeights))
@@ -201,6 +201,6 @@ func (c *Config) checkSize() error {
 // the number at half the final size; each halving of the size doubles it.
 func (c *Config) featuresAt(size, features int) int { return features * c.ImageSize / 2 / size }
 
-// smallest is the size of the smallest feature maps. There the latent vector enters the
+// minMapSize is the size of the smallest feature maps. There the latent vector enters the
 // generator, and the discriminator ends.
-const smallest = 4
+const minMapSize = 4

@@ -34,18 +34,18 @@ import (
 )
 
 // steps are the parts of this trainer. See [Train] for what it reports.
-var steps = trainer.Steps[Config, *Model]{Configure: fromValues, CheckData: (*Config).checkData, Open: Open, Model: NewModelOn, Train: Train}
+var steps = trainer.Steps[Config, *Model]{Configure: configFromValues, CheckData: (*Config).checkData, Open: Open, Model: NewModelOn, Train: Train}
 
 // Trainer describes this trainer for the registry of built-in trainers.
 func Trainer() trainer.Trainer {
 	return steps.With(trainer.Trainer{
 		Name: Name, Summary: "generative adversarial network for images: DCGAN, or a style-based generator",
-		Params: Params(), Metrics: Metrics(), Continues: continues,
+		Params: Params(), Metrics: Metrics(), Continues: checkContinuation,
 	})
 }
 
-// continues allows more epochs, because no step depends on the number of epochs.
-func continues(param string, _ map[string]any) error {
+// checkContinuation allows more epochs, because no step depends on the number of epochs.
+func checkContinuation(param string, _ map[string]any) error {
 	if param != "epochs" {
 		return fmt.Errorf("a trial can continue another one with more epochs, but not with another %s", param)
 	}

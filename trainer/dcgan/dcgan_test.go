@@ -319,14 +319,14 @@ var drawn = map[data.Options]*data.Dataset{}
 // shapes returns the synthetic set of a configuration.
 func shapes(t *testing.T, c *Config) *data.Dataset {
 	t.Helper()
-	if drawn[c.request()] == nil {
+	if drawn[c.dataOptions()] == nil {
 		d, err := Open(t.Context(), c, "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		drawn[c.request()] = d
+		drawn[c.dataOptions()] = d
 	}
-	return drawn[c.request()]
+	return drawn[c.dataOptions()]
 }
 
 // train runs a configuration on shapes from the checkpoints in a directory, and returns the bits of all weights.
@@ -598,7 +598,7 @@ func TestInterpolation(t *testing.T) {
 	if s := math.Sqrt(0.5); math.Abs(float64(dst[0])-3*s) > 1e-6 || math.Abs(float64(dst[1])-4*s) > 1e-6 {
 		t.Errorf("spherically half is %v, want %v", dst, []float64{3 * s, 4 * s, 0})
 	}
-	for _, mix := range []mixture{lerp, slerp} {
+	for _, mix := range []interpolator{lerp, slerp} {
 		for a, want := range map[float64][]float32{0: y, 1: x} {
 			if mix(dst, x, y, a); math.Abs(float64(dst[0]-want[0]))+math.Abs(float64(dst[1]-want[1])) > 1e-6 {
 				t.Errorf("at %v the mixture is %v, want %v", a, dst, want)
@@ -636,8 +636,8 @@ func TestLoaderInterleavesPlanes(t *testing.T) {
 
 func TestOpen(t *testing.T) {
 	dir := t.TempDir()
-	for folder, n := range map[string]int{"train/cat": 6, "train/dog": 5, "val/cat": 2} {
-		datatest.WritePictures(t, filepath.Join(dir, "pets", filepath.FromSlash(folder)), n)
+	for subdir, n := range map[string]int{"train/cat": 6, "train/dog": 5, "val/cat": 2} {
+		datatest.WritePictures(t, filepath.Join(dir, "pets", filepath.FromSlash(subdir)), n)
 	}
 	for _, c := range []struct {
 		params map[string]any
@@ -714,7 +714,7 @@ func TestSWDSeesEveryClass(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		q, err := newQuality(m, &d)
+		q, err := newQualityMeter(m, &d)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,9 +14,9 @@ const thumbnailSize = 16
 // collapsed generator often repeats one image in many colors.
 type thumbnail [thumbnailSize * thumbnailSize]float64
 
-// spacing returns the mean Euclidean distance from each thumbnail to the nearest other one, or 0 for fewer than two images.
+// meanNeighborDistance returns the mean Euclidean distance from each thumbnail to the nearest other one, or 0 for fewer than two images.
 // Unlike the mean distance between all pairs, it is also small if the images fall into several tight clusters.
-func spacing(images []float32, size int) float64 {
+func meanNeighborDistance(images []float32, size int) float64 {
 	small := thumbnails(images, size)
 	if len(small) < 2 {
 		return 0

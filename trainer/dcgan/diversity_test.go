@@ -18,7 +18,7 @@ func TestSpacingDetectsCollapse(t *testing.T) {
 		for at := modes * length; at < len(images); at++ {
 			images[at] = images[at%(modes*length)] + float32(noise*r.Normal())
 		}
-		return spacing(images, size)
+		return meanNeighborDistance(images, size)
 	}
 	// The mean distance between all pairs would be 0.8 of the diverse images' with 5 modes.
 	if ratio := draw(5, 0.02) / draw(count, 0); ratio > 0.1 {
@@ -42,7 +42,7 @@ func TestSpacingDetectsCollapse(t *testing.T) {
 		{"two of a layout, and its negative", slices.Concat(halves(1, 0), halves(0.5, 0), halves(-1, 0)), 2.0 / 3},
 		{"a layout and a flat image", slices.Concat(halves(1, 0), halves(0, 0.5)), 1},
 	} {
-		if got := spacing(c.images, size); !(math.Abs(got-c.want) < 1e-6) {
+		if got := meanNeighborDistance(c.images, size); !(math.Abs(got-c.want) < 1e-6) {
 			t.Errorf("%s: the spacing is %v, want %v", c.name, got, c.want)
 		}
 	}

@@ -13,14 +13,14 @@ import (
 // Open opens the dataset of the configuration, below the directory dir. It takes only the
 // requested class and number of training images, and scales pixels to [-1, 1].
 func Open(ctx context.Context, c *Config, dir string) (*data.Dataset, error) {
-	d, err := trainer.OpenData(ctx, c.Dataset, dir, c.request())
+	d, err := trainer.OpenData(ctx, c.Dataset, dir, c.dataOptions())
 	if err != nil {
 		return nil, err
 	}
 	if d.Channels != channels {
 		return nil, fmt.Errorf("%w: dataset: %s has images of %d channels, want %d", protocol.ErrSpec, c.Dataset, d.Channels, channels)
 	}
-	if err := c.checkCounts(d.Train.Len(), d.Test.Len()); err != nil {
+	if err := c.checkImageCounts(d.Train.Len(), d.Test.Len()); err != nil {
 		return nil, fmt.Errorf("%w: %w", protocol.ErrSpec, err)
 	}
 	d.Mean, d.Std = slices.Repeat([]float64{0.5}, channels), slices.Repeat([]float64{0.5}, channels)

@@ -54,7 +54,7 @@ func (c *Config) generatorLearners(weights []*nn.Trainable) generatorLearners {
 		i := slices.Index(factors, factor)
 		if i < 0 {
 			i, factors = len(factors), append(factors, factor)
-			g.learners = append(g.learners, trainer.Learner{Optimizer: c.solver()})
+			g.learners = append(g.learners, trainer.Learner{Optimizer: c.newOptimizer()})
 			g.learners[i].Optimizer.SetLearningRate(factor * c.LearningRate)
 		}
 		g.learners[i].Weights = append(g.learners[i].Weights, w)

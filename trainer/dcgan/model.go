@@ -84,53 +84,53 @@ func NewModelOn(d nn.Device, c Config) (*Model, error) {
 	return m, nil
 }
 
-// solver returns Adam with the settings of the DCGAN paper.
-func (c *Config) solver() *nn.Adam {
+// newOptimizer returns Adam with the settings of the DCGAN paper.
+func (c *Config) newOptimizer() *nn.Adam {
 	a := nn.NewAdam(c.LearningRate)
 	a.Beta1 = c.Beta1
 	return a
 }
 
-// latents adds an input of latent vectors. Except for the style generator, each is an image of one pixel.
-func (c *Config) latents(n *nn.Net, name string, length int) *nn.Tensor {
+// addLatentInput adds an input of latent vectors. Except for the style generator, each is an image of one pixel.
+func (c *Config) addLatentInput(n *nn.Net, name string, length int) *nn.Tensor {
 	if c.Generator == styleGenerator {
 		return n.Input(name, c.BatchSize, length)
 	}
 	return n.Input(name, c.BatchSize, 1, 1, length)
 }
 
-// mapping adds the first half of the generator, from z to w.
-func (c *Config) mapping(n *nn.Net, z *nn.Tensor, reuse bool) *nn.Tensor {
+// addMapping adds the first half of the generator, from z to w.
+func (c *Config) addMapping(n *nn.Net, z *nn.Tensor, reuse bool) *nn.Tensor {
 	switch c.Generator {
 	case styleGenerator:
-		return c.mapLatents(n, z)
+		return c.addStyleMapping(n, z)
 	case adainGenerator:
-		return c.mapStandardized(n, z, reuse)
+		return c.addAdaINMapping(n, z, reuse)
 	default:
 		return z
 	}
 }
 
-// synthesis adds the second half of the generator, from w to images.
-func (c *Config) synthesis(n *nn.Net, w *nn.Tensor, reuse bool) *nn.Tensor {
+// addSynthesis adds the second half of the generator, from w to images.
+func (c *Config) addSynthesis(n *nn.Net, w *nn.Tensor, reuse bool) *nn.Tensor {
 	switch c.Generator {
 	case styleGenerator:
-		return c.synthesise(n, w, reuse)
+		return c.addStyleSynthesis(n, w, reuse)
 	case adainGenerator:
-		return c.modulate(n, w, reuse)
+		return c.addAdaINSynthesis(n, w, reuse)
 	default:
-		return c.generate(n, w, reuse)
+		return c.addDCGANGenerator(n, w, reuse)
 	}
 }
 
-// generator adds the generator that the parameters choose.
-func (c *Config) generator(n *nn.Net, z *nn.Tensor, reuse bool) *nn.Tensor {
-	return c.synthesis(n, c.mapping(n, z, reuse), reuse)
+// addGenerator adds the generator that the parameters choose.
+func (c *Config) addGenerator(n *nn.Net, z *nn.Tensor, reuse bool) *nn.Tensor {
+	return c.addSynthesis(n, c.addMapping(n, z, reuse), reuse)
 }
 
 func (m *Model) buildGenerator(n *nn.Net, g *graph) error {
-	g.in = m.Config.latents(n, "z", m.Config.LatentDim)
-	g.out = m.Config.generator(n, g.in, false)
+	g.in = m.Config.addLatentInput(n, "z", m.Config.LatentDim)
+	g.out = m.Config.addGenerator(n, g.in, false)
 	return nil
 }
 
@@ -138,19 +138,19 @@ func (m *Model) buildDiscriminator(n *nn.Net, g *graph) (err error) {
 	c := &m.Config
 	g.in = n.Input("images", c.BatchSize, c.ImageSize, c.ImageSize, channels)
 	g.targets = n.Input("targets", c.BatchSize)
-	g.logits = c.discriminate(n, g.in, false)
+	g.logits = c.addDiscriminator(n, g.in, false)
 	g.loss = n.BinaryCrossEntropy(g.logits, g.targets, "discriminator.loss")
-	m.d.Optimizer = c.solver()
+	m.d.Optimizer = c.newOptimizer()
 	m.d.Weights, err = n.Differentiate(g.loss)
 	return err
 }
 
 func (m *Model) buildStep(n *nn.Net, g *graph) error {
 	c := &m.Config
-	g.in = c.latents(n, "z", c.LatentDim)
+	g.in = c.addLatentInput(n, "z", c.LatentDim)
 	g.targets = n.Input("targets", c.BatchSize)
-	g.out = c.generator(n, g.in, true)
-	g.logits = c.discriminate(n, g.out, true)
+	g.out = c.addGenerator(n, g.in, true)
+	g.logits = c.addDiscriminator(n, g.out, true)
 	g.loss = n.BinaryCrossEntropy(g.logits, g.targets, "generator.loss")
 	weights, err := n.Differentiate(g.loss)
 	m.g = c.generatorLearners(weights)
@@ -159,15 +159,15 @@ func (m *Model) buildStep(n *nn.Net, g *graph) error {
 
 func (m *Model) buildMapping(n *nn.Net, g *graph) error {
 	if c := &m.Config; c.hasMapping() {
-		g.in = c.latents(n, "z", c.LatentDim)
-		g.out = c.mapping(n, g.in, false)
+		g.in = c.addLatentInput(n, "z", c.LatentDim)
+		g.out = c.addMapping(n, g.in, false)
 	}
 	return nil
 }
 
 func (m *Model) buildSynthesis(n *nn.Net, g *graph) error {
-	g.in = m.Config.latents(n, "w", m.WidthW())
-	g.out = m.Config.synthesis(n, g.in, false)
+	g.in = m.Config.addLatentInput(n, "w", m.WidthW())
+	g.out = m.Config.addSynthesis(n, g.in, false)
 	return nil
 }
 
@@ -191,18 +191,18 @@ func (m *Model) Map(dst, z []float32) ([]float32, error) {
 	if m.mapping.Program == nil {
 		return append(dst, z...), nil
 	}
-	return m.mapping.each(dst, z, m.Config.LatentDim, m.Config.MappingWidth)
+	return m.mapping.runInBatches(dst, z, m.Config.LatentDim, m.Config.MappingWidth)
 }
 
 // Synthesise makes an image from each row of w, and appends the images to dst: NHWC, in
 // [-1, 1]. Batch norms use their running statistics, and noise is fixed. So an image
 // depends only on its own w. If images are not finite, the error wraps protocol.ErrDiverged.
 func (m *Model) Synthesise(dst, w []float32) ([]float32, error) {
-	return m.synthesis.each(dst, w, m.WidthW(), m.Config.ImageSize*m.Config.ImageSize*channels)
+	return m.synthesis.runInBatches(dst, w, m.WidthW(), m.Config.ImageSize*m.Config.ImageSize*channels)
 }
 
-// each runs a graph on all rows of x, a batch at a time, and appends the results.
-func (g *graph) each(dst, x []float32, in, out int) ([]float32, error) {
+// runInBatches runs a graph on all rows of x, a batch at a time, and appends the results.
+func (g *graph) runInBatches(dst, x []float32, in, out int) ([]float32, error) {
 	batch := g.input()
 	for len(x) > 0 {
 		n := copy(batch, x)
@@ -212,7 +212,7 @@ func (g *graph) each(dst, x []float32, in, out int) ([]float32, error) {
 		}
 		results := g.Read(g.out)[:n/in*out]
 		if !nn.Finite(results) {
-			return nil, fmt.Errorf("%w: the generated images are not finite; %s", protocol.ErrDiverged, g.firstBad())
+			return nil, fmt.Errorf("%w: the generated images are not finite; %s", protocol.ErrDiverged, g.describeFirstNonFinite())
 		}
 		dst = append(dst, results...)
 		x = x[n:]

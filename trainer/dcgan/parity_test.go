@@ -59,25 +59,25 @@ func start(t *testing.T, golden *paritytest.File, m *Model) {
 }
 
 // compareStep runs the step whose tensors are under the given path prefix.
-func compareStep(t *testing.T, golden *paritytest.File, m *Model, folder string) {
-	golden.Fill(t, m.Real(), folder+"/images")
+func compareStep(t *testing.T, golden *paritytest.File, m *Model, stepName string) {
+	golden.Fill(t, m.Real(), stepName+"/images")
 	result, err := m.Step()
 	if err != nil {
-		t.Fatalf("step %s: %v", folder, err)
+		t.Fatalf("step %s: %v", stepName, err)
 	}
-	golden.Compare(t, "latents", folder+"/latents", m.generator.input())
+	golden.Compare(t, "latents", stepName+"/latents", m.generator.input())
 	if t.Failed() {
 		t.Fatal("the trainer draws other latents than bench/torch/swathrandom.py: bring it up to date and make the files anew")
 	}
-	golden.CompareScalar(t, "losses", folder+"/loss_d", result.LossD)
-	golden.CompareScalar(t, "losses", folder+"/loss_g", result.LossG)
+	golden.CompareScalar(t, "losses", stepName+"/loss_d", result.LossD)
+	golden.CompareScalar(t, "losses", stepName+"/loss_g", result.LossG)
 	for _, network := range m.learners() {
 		for _, w := range network.Weights {
 			gradient, err := w.Total()
 			if err != nil {
 				t.Fatal(err)
 			}
-			golden.Compare(t, "gradients", folder+"/gradient/"+w.Name(), gradient)
+			golden.Compare(t, "gradients", stepName+"/gradient/"+w.Name(), gradient)
 		}
 	}
 }

@@ -17,25 +17,25 @@ const (
 	gap = 2 // pixels between the images of a grid
 )
 
-// pictures writes the artifacts of a training run into a directory.
-type pictures struct {
+// pictureWriter writes the artifacts of a training run into a directory.
+type pictureWriter struct {
 	model *Model
 	dir   string
 }
 
-// samples writes samples-epoch-NNN.png, a grid of generated images. The latents are the same in every epoch,
+// writeSamples writes samples-epoch-NNN.png, a grid of generated images. The latents are the same in every epoch,
 // and for every configuration with the same seed and latent_dim.
-func (p *pictures) samples(epoch int) error {
+func (p *pictureWriter) writeSamples(epoch int) error {
 	z := make([]float32, sampleRows*sampleColumns*p.model.Config.LatentDim)
 	drawLatents(z, p.model.Config.Seed, purposeSamples)
 	w, err := p.model.Map(nil, z)
 	if err != nil {
 		return err
 	}
-	return p.write(fmt.Sprintf("samples-epoch-%03d.png", epoch), w, sampleColumns)
+	return p.writeGrid(fmt.Sprintf("samples-epoch-%03d.png", epoch), w, sampleColumns)
 }
 
-// strips writes pictures of interpolations, with a row for each of some pairs of latents z1 and z2:
+// writeInterpolations writes pictures of interpolations, with a row for each of some pairs of latents z1 and z2:
 //
 //   - interpolation-z-linear.png has images of a·z1 + (1-a)·z2;
 //   - interpolation-z-spherical.png has images of the spherical counterpart;
@@ -43,7 +43,7 @@ func (p *pictures) samples(epoch int) error {
 //     between w1 and w2 instead.
 //
 // The rows of all pictures begin and end with the same images.
-func (p *pictures) strips() error {
+func (p *pictureWriter) writeInterpolations() error {
 	m := p.model
 	ends := make([]float32, 2*stripRows*m.Config.LatentDim)
 	drawLatents(ends, m.Config.Seed, purposeStrips)
@@ -53,30 +53,30 @@ func (p *pictures) strips() error {
 	}
 	for _, s := range []struct {
 		name string
-		mix  mixture
+		mix  interpolator
 	}{{"linear", lerp}, {"spherical", slerp}} {
 		w, err := m.Map(nil, interpolate(ends, m.Config.LatentDim, s.mix))
 		if err != nil {
 			return err
 		}
-		if err := p.write("interpolation-z-"+s.name+".png", w, stripSteps); err != nil {
+		if err := p.writeGrid("interpolation-z-"+s.name+".png", w, stripSteps); err != nil {
 			return err
 		}
 		if !m.Config.hasMapping() {
 			continue
 		}
-		if err := p.write("interpolation-w-"+s.name+".png", interpolate(endsW, m.WidthW(), s.mix), stripSteps); err != nil {
+		if err := p.writeGrid("interpolation-w-"+s.name+".png", interpolate(endsW, m.WidthW(), s.mix), stripSteps); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// mixture sets dst to a point between y (a = 0) and x (a = 1).
-type mixture func(dst, x, y []float32, a float64)
+// interpolator sets dst to a point between y (a = 0) and x (a = 1).
+type interpolator func(dst, x, y []float32, a float64)
 
 // interpolate returns stripSteps rows for each pair of consecutive rows of ends, from the first to the second.
-func interpolate(ends []float32, width int, mix mixture) []float32 {
+func interpolate(ends []float32, width int, mix interpolator) []float32 {
 	pairs := len(ends) / (2 * width)
 	rows := make([]float32, pairs*stripSteps*width)
 	for p := range pairs {
@@ -89,8 +89,8 @@ func interpolate(ends []float32, width int, mix mixture) []float32 {
 	return rows
 }
 
-// write generates an image from each row of w, and draws them on black with a number of columns.
-func (p *pictures) write(name string, w []float32, columns int) error {
+// writeGrid generates an image from each row of w, and draws them on black with a number of columns.
+func (p *pictureWriter) writeGrid(name string, w []float32, columns int) error {
 	images, err := p.model.Synthesise(nil, w)
 	if err != nil {
 		return fmt.Errorf("drawing %s: %w", name, err)

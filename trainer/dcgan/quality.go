@@ -8,20 +8,20 @@ import (
 	"swath/trainer/dcgan/swd"
 )
 
-// quality compares generated images with held-out ones.
-type quality struct {
-	model     *Model
-	reference *swd.Reference
-	spacing   float64   // of the held-out images
-	latents   []float32 // the same in every epoch, so that epochs are comparable
-	batch     int       // length of a batch of latents
+// qualityMeter compares generated images with held-out ones.
+type qualityMeter struct {
+	model            *Model
+	reference        *swd.Reference
+	neighborDistance float64   // of the held-out images
+	latents          []float32 // the same in every epoch, so that epochs are comparable
+	batch            int       // length of a batch of latents
 }
 
-// newQuality prepares the comparison with images of the test split, evenly from all
+// newQualityMeter prepares the comparison with images of the test split, evenly from all
 // classes. It returns nil if the configuration asks for no swd. Images, patches and
 // directions do not depend on the trial's seed, so trials with different seeds are
 // comparable.
-func newQuality(m *Model, d *data.Dataset) (*quality, error) {
+func newQualityMeter(m *Model, d *data.Dataset) (*qualityMeter, error) {
 	c := &m.Config
 	n := min(c.SWDImages, d.Test.Len())
 	if n == 0 {
@@ -35,8 +35,8 @@ func newQuality(m *Model, d *data.Dataset) (*quality, error) {
 	if err != nil {
 		return nil, fmt.Errorf("preparing swd: %w", err)
 	}
-	q := &quality{model: m, reference: reference, latents: make([]float32, n*c.LatentDim), batch: c.BatchSize * c.LatentDim}
-	q.spacing = spacing(images, c.ImageSize)
+	q := &qualityMeter{model: m, reference: reference, latents: make([]float32, n*c.LatentDim), batch: c.BatchSize * c.LatentDim}
+	q.neighborDistance = meanNeighborDistance(images, c.ImageSize)
 	drawLatents(q.latents, c.Seed, purposeQuality)
 	return q, nil
 }
@@ -44,7 +44,7 @@ func newQuality(m *Model, d *data.Dataset) (*quality, error) {
 // measure returns the metrics swd, the mean sliced Wasserstein distance over the levels of the pyramid, and diversity, the
 // spacing of generated images relative to that of held-out ones. swd compares small patches, so it misses a generator that
 // repeats a few good images.
-func (q *quality) measure(ctx context.Context) (map[string]float64, error) {
+func (q *qualityMeter) measure(ctx context.Context) (map[string]float64, error) {
 	var images []float32
 	for z := q.latents; len(z) > 0; {
 		if err := ctx.Err(); err != nil {
@@ -65,8 +65,8 @@ func (q *quality) measure(ctx context.Context) (map[string]float64, error) {
 		return nil, err
 	}
 	metrics := map[string]float64{"swd": swd.Mean(levels)}
-	if q.spacing > 0 {
-		metrics["diversity"] = spacing(images, q.model.Config.ImageSize) / q.spacing
+	if q.neighborDistance > 0 {
+		metrics["diversity"] = meanNeighborDistance(images, q.model.Config.ImageSize) / q.neighborDistance
 	}
 	return metrics, nil
 }

@@ -41,12 +41,12 @@ func (m *Model) update() (r Result, err error) {
 	if err := m.generator.Run(); err != nil {
 		return r, fmt.Errorf("running the generator: %w", err)
 	}
-	onReal, err := m.discriminate(1, "on real images", &r.DX)
+	onReal, err := m.runDiscriminator(1, "on real images", &r.DX)
 	if err != nil {
 		return r, err
 	}
 	m.discriminator.Take(m.discriminator.in, m.generator.out, m.generator.Program)
-	onGenerated, err := m.discriminate(0, "on generated images", &r.DGZ1)
+	onGenerated, err := m.runDiscriminator(0, "on generated images", &r.DGZ1)
 	if err != nil {
 		return r, err
 	}
@@ -63,7 +63,7 @@ func (m *Model) update() (r Result, err error) {
 		return r, err
 	}
 	r.DGZ2 = meanProbability(m.step.Read(m.step.logits))
-	if err := m.step.finite("the generator's loss", r.LossG, m.g.Weights); err != nil {
+	if err := m.step.checkFinite("the generator's loss", r.LossG, m.g.Weights); err != nil {
 		return r, err
 	}
 	for _, l := range m.g.learners {
@@ -74,9 +74,9 @@ func (m *Model) update() (r Result, err error) {
 	return r, nil
 }
 
-// discriminate runs the discriminator on its input, with the target 1 for real and 0 for generated images.
+// runDiscriminator runs the discriminator on its input, with the target 1 for real and 0 for generated images.
 // It accumulates the gradients of both runs, so it must run on real images first.
-func (m *Model) discriminate(target float32, what string, verdict *float64) (loss float64, err error) {
+func (m *Model) runDiscriminator(target float32, what string, verdict *float64) (loss float64, err error) {
 	d := &m.discriminator
 	fill(d.Write(d.targets), target)
 	if err := d.Run(); err != nil {
@@ -85,17 +85,17 @@ func (m *Model) discriminate(target float32, what string, verdict *float64) (los
 	if loss, err = d.Scalar(d.loss); err != nil {
 		return 0, err
 	}
-	if err := d.finite("the discriminator's loss "+what, loss, m.d.Weights); err != nil {
+	if err := d.checkFinite("the discriminator's loss "+what, loss, m.d.Weights); err != nil {
 		return 0, err
 	}
-	if err := accumulate(m.d.Weights, target == 1); err != nil {
+	if err := accumulateGradients(m.d.Weights, target == 1); err != nil {
 		return 0, err
 	}
 	*verdict = meanProbability(d.Read(d.logits))
 	return loss, nil
 }
 
-func accumulate(weights []*nn.Trainable, start bool) error {
+func accumulateGradients(weights []*nn.Trainable, start bool) error {
 	for _, w := range weights {
 		if err := w.Accumulate(start); err != nil {
 			return err
@@ -113,18 +113,18 @@ func meanProbability(logits []float32) float64 {
 	return sum / float64(len(logits))
 }
 
-// finite returns an error if a loss, or a gradient of the last run, is NaN or infinite.
-func (g *graph) finite(what string, loss float64, weights []*nn.Trainable) error {
+// checkFinite returns an error if a loss, or a gradient of the last run, is NaN or infinite.
+func (g *graph) checkFinite(what string, loss float64, weights []*nn.Trainable) error {
 	ok, err := nn.FiniteGradients(weights)
 	allFinite := ok && !math.IsNaN(loss) && !math.IsInf(loss, 0)
 	if err != nil || allFinite {
 		return err
 	}
-	return fmt.Errorf("%w: %s is %v; %s", protocol.ErrDiverged, what, loss, g.firstBad())
+	return fmt.Errorf("%w: %s is %v; %s", protocol.ErrDiverged, what, loss, g.describeFirstNonFinite())
 }
 
-// firstBad describes the first tensor of the last run that was not finite, for a message.
-func (g *graph) firstBad() string {
+// describeFirstNonFinite describes the first tensor of the last run that was not finite, for a message.
+func (g *graph) describeFirstNonFinite() string {
 	const remedy = " (a smaller learning rate may help)"
 	if first := g.NonFinite(); first != "" {
 		return "first, " + first + remedy
@@ -150,29 +150,29 @@ func (c *Config) FLOPs() float64 {
 		return float64(size * size * 16 * c.featuresAt(size, features) * outer)
 	}
 	var d, g float64
-	for size := smallest; size < c.ImageSize; size *= 2 {
+	for size := minMapSize; size < c.ImageSize; size *= 2 {
 		d += pairs(c.DiscriminatorFeatures, size)
 		g += pairs(c.GeneratorFeatures, size)
 	}
-	d += float64(smallest * smallest * c.featuresAt(smallest, c.DiscriminatorFeatures))
+	d += float64(minMapSize * minMapSize * c.featuresAt(minMapSize, c.DiscriminatorFeatures))
 	products := 2*(3*d-pairs(c.DiscriminatorFeatures, c.ImageSize/2)) + 2*d
 
 	switch c.Generator {
 	case styleGenerator:
-		products += c.styleProducts()
+		products += c.styleMultiplications()
 	case adainGenerator:
-		products += 3*g + c.adainProducts()
+		products += 3*g + c.adainMultiplications()
 	default:
-		project := float64(c.LatentDim * smallest * smallest * c.featuresAt(smallest, c.GeneratorFeatures))
+		project := float64(c.LatentDim * minMapSize * minMapSize * c.featuresAt(minMapSize, c.GeneratorFeatures))
 		products += 3*g + 2*project
 	}
 	return 2 * float64(c.BatchSize) * products
 }
 
-// styleProducts returns the number of multiplications of the style generator for one image.
-func (c *Config) styleProducts() float64 {
+// styleMultiplications returns the number of multiplications of the style generator for one image.
+func (c *Config) styleMultiplications() float64 {
 	sum, in := 0, 0
-	for size := smallest; size <= c.ImageSize; size *= 2 {
+	for size := minMapSize; size <= c.ImageSize; size *= 2 {
 		out := c.featuresAt(size, c.GeneratorFeatures)
 		sum += 9*size*size*(in+out)*out + 2*c.MappingWidth*2*out // the constant has no layer before it: in is 0
 		in = out

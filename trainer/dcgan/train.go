@@ -36,18 +36,18 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 		return fmt.Errorf("%d training images do not fill a batch of %d", d.Train.Len(), c.BatchSize)
 	}
 	var err error
-	if r.quality, err = newQuality(m, d); err != nil {
+	if r.quality, err = newQualityMeter(m, d); err != nil {
 		return err
 	}
 	if o.ArtifactDir != "" {
-		r.pictures = &pictures{model: m, dir: o.ArtifactDir}
+		r.pictures = &pictureWriter{model: m, dir: o.ArtifactDir}
 	}
 	r.history.Told, r.log = o.Told, cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	loop := trainer.Loop{
 		Epochs: c.Epochs, StepsPerEpoch: r.perEpoch,
 		Step:   r.step,
 		Epoch:  func(epoch int, _ time.Duration) (map[string]float64, error) { return r.endEpoch(ctx, epoch) },
-		End:    r.end,
+		End:    r.writeFinalPictures,
 		Recent: r.recentMetrics, RecentEvery: c.ReportEvery,
 		Report:   r.report,
 		Progress: rec.Progress,
@@ -62,9 +62,9 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 type run struct {
 	model    *Model
 	loader   loader
-	perEpoch int      // steps in an epoch
-	quality  *quality // nil if there is no swd
-	pictures *pictures
+	perEpoch int           // steps in an epoch
+	quality  *qualityMeter // nil if there is no swd
+	pictures *pictureWriter
 	history  trainer.History
 	log      *slog.Logger
 
@@ -104,7 +104,7 @@ func (r *run) recentMetrics() (map[string]float64, error) {
 func (r *run) endEpoch(ctx context.Context, epoch int) (map[string]float64, error) {
 	c := &r.model.Config
 	if due := c.SampleEvery > 0 && epoch%c.SampleEvery == 0 && epoch < c.Epochs; due && r.pictures != nil {
-		if err := r.pictures.samples(epoch); err != nil {
+		if err := r.pictures.writeSamples(epoch); err != nil {
 			return nil, err
 		}
 	}
@@ -118,16 +118,16 @@ func (r *run) endEpoch(ctx context.Context, epoch int) (map[string]float64, erro
 	return metrics, nil
 }
 
-// end draws the last pictures when all epochs are done. It runs after the last checkpoint.
+// writeFinalPictures draws the last pictures when all epochs are done. It runs after the last checkpoint.
 // If it is interrupted, the next attempt finds all epochs done and draws them.
-func (r *run) end() error {
+func (r *run) writeFinalPictures() error {
 	if r.pictures == nil {
 		return nil
 	}
-	if err := r.pictures.samples(r.model.Config.Epochs); err != nil {
+	if err := r.pictures.writeSamples(r.model.Config.Epochs); err != nil {
 		return err
 	}
-	return r.pictures.strips()
+	return r.pictures.writeInterpolations()
 }
 
 // report reports metrics, if there are any.
@@ -140,14 +140,14 @@ func (r *run) report(step int64, metrics map[string]float64) error {
 
 // tally adds up the results of steps.
 type tally struct {
-	steps, timed int // timed counts the steps of this attempt only
-	sum          Result
-	took         time.Duration
+	steps, timedSteps int // timed counts the steps of this attempt only
+	sum               Result
+	took              time.Duration
 }
 
 func (t *tally) add(r Result, took time.Duration) {
 	t.steps++
-	t.timed++
+	t.timedSteps++
 	t.took += took
 	t.sum.LossD += r.LossD
 	t.sum.LossG += r.LossG
@@ -162,6 +162,6 @@ func (t *tally) metrics(batch int) map[string]float64 {
 	return map[string]float64{
 		"loss_d": t.sum.LossD / n, "loss_g": t.sum.LossG / n,
 		"d_x": t.sum.DX / n, "d_g_z1": t.sum.DGZ1 / n, "d_g_z2": t.sum.DGZ2 / n,
-		"images_per_second": float64(t.timed*batch) / max(t.took.Seconds(), 1e-9),
+		"images_per_second": float64(t.timedSteps*batch) / max(t.took.Seconds(), 1e-9),
 	}
 }

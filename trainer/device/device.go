@@ -55,11 +55,11 @@ func OpenWith(ctx context.Context, api string, env []string) (*Device, error) {
 		}
 		code = wire.Code{PTX: ptx}
 	}
-	h, err := start(ctx, env)
+	h, err := startHelper(ctx, env)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnusable, err)
 	}
-	a, err := h.ask(&wire.Command{Verb: wire.Open, API: api, Size: len(h.shared), Code: code})
+	a, err := h.call(&wire.Command{Verb: wire.Open, API: api, Size: len(h.sharedMemory), Code: code})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnusable, errors.Join(err, h.close()))
 	}
@@ -89,8 +89,8 @@ func (d *Device) SetPrecision(p string) error {
 	return nil
 }
 
-// failed keeps the first error, and returns it from then on.
-func (d *Device) failed(err error) error {
+// keepFirstError keeps the first error, and returns it from then on.
+func (d *Device) keepFirstError(err error) error {
 	if d.err == nil {
 		d.err = err
 	}
@@ -107,17 +107,17 @@ func (d *Device) Launch(kernel string, grid nn.Grid, args ...any) {
 	}
 	s := wire.Start{Kernel: kernel, Groups: [3]int{max(grid.X, 1), max(grid.Y, 1), max(grid.Z, 1)}, Members: grid.Members, Args: make([]wire.Arg, len(args))}
 	for i, a := range args {
-		s.Args[i], d.err = d.argument(a)
+		s.Args[i], d.err = d.encodeArgument(a)
 		if d.err != nil {
 			d.err = fmt.Errorf("kernel %s, argument %d: %w", kernel, i, d.err)
 			return
 		}
 	}
-	d.err = d.helper.tell(&wire.Command{Verb: wire.Launch, Start: s})
+	d.err = d.helper.send(&wire.Command{Verb: wire.Launch, Start: s})
 }
 
-// argument encodes an argument for the helper: a number by its bits, a slice by the ID of its buffer.
-func (d *Device) argument(a any) (wire.Arg, error) {
+// encodeArgument encodes an argument for the helper: a number by its bits, a slice by the ID of its buffer.
+func (d *Device) encodeArgument(a any) (wire.Arg, error) {
 	switch v := a.(type) {
 	case int:
 		if v != int(int32(v)) {
@@ -129,13 +129,13 @@ func (d *Device) argument(a any) (wire.Arg, error) {
 	case uint64:
 		return wire.Arg{Size: 8, Bits: v}, nil
 	}
-	b, err := d.buffer(a)
+	b, err := d.bufferFor(a)
 	return wire.Arg{Buffer: b.id}, err
 }
 
-// buffer returns the device's copy of a slice. The first call for a slice makes the copy. A nil slice has no copy.
-func (d *Device) buffer(slice any) (buffer, error) {
-	bytes, used, err := memory(slice)
+// bufferFor returns the device's copy of a slice. The first call for a slice makes the copy. A nil slice has no copy.
+func (d *Device) bufferFor(slice any) (buffer, error) {
+	bytes, used, err := sliceBytes(slice)
 	if err != nil || len(bytes) == 0 {
 		return buffer{}, err
 	}
@@ -151,7 +151,7 @@ func (d *Device) buffer(slice any) (buffer, error) {
 			return b, errors.New("the slice begins inside of another one: pass the offset as a number")
 		}
 	}
-	a, err := d.helper.ask(&wire.Command{Verb: wire.Allocate, Size: len(bytes)})
+	a, err := d.helper.call(&wire.Command{Verb: wire.Allocate, Size: len(bytes)})
 	if err != nil {
 		return buffer{}, err
 	}
@@ -160,8 +160,8 @@ func (d *Device) buffer(slice any) (buffer, error) {
 	return b, d.helper.write(b.id, bytes[:used])
 }
 
-// memory returns a slice's memory up to its capacity, and how many of these bytes the slice's length covers.
-func memory(slice any) (bytes []byte, used int, err error) {
+// sliceBytes returns a slice's memory up to its capacity, and how many of these bytes the slice's length covers.
+func sliceBytes(slice any) (bytes []byte, used int, err error) {
 	switch s := slice.(type) {
 	case []float32:
 		return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(s))), 4*cap(s)), 4 * len(s), nil
@@ -179,37 +179,39 @@ func (d *Device) Run(key any, record func() error) error {
 	}
 	id, ok := d.recordings[key]
 	if !ok {
-		if err := d.helper.tell(&wire.Command{Verb: wire.Record}); err != nil {
-			return d.failed(err)
+		if err := d.helper.send(&wire.Command{Verb: wire.Record}); err != nil {
+			return d.keepFirstError(err)
 		}
 		err := record()
-		a, errRecorded := d.helper.ask(&wire.Command{Verb: wire.Recorded})
+		a, errRecorded := d.helper.call(&wire.Command{Verb: wire.Recorded})
 		if err := errors.Join(err, d.err, errRecorded); err != nil {
-			return d.failed(err)
+			return d.keepFirstError(err)
 		}
 		id = a.ID
 		d.recordings[key] = id
 	}
-	return d.failed(errors.Join(d.helper.tell(&wire.Command{Verb: wire.Replay, ID: id}), d.helper.flush()))
+	return d.keepFirstError(errors.Join(d.helper.send(&wire.Command{Verb: wire.Replay, ID: id}), d.helper.flush()))
 }
 
 // Upload copies slices to the device.
-func (d *Device) Upload(slices ...any) error { return d.failed(d.copy(d.helper.write, slices)) }
+func (d *Device) Upload(slices ...any) error {
+	return d.keepFirstError(d.transferSlices(d.helper.write, slices))
+}
 
 // Download waits for all launched kernels, and copies slices back from the device.
 func (d *Device) Download(slices ...any) error {
-	if err := d.copy(d.helper.read, slices); err != nil {
-		return d.failed(err)
+	if err := d.transferSlices(d.helper.read, slices); err != nil {
+		return d.keepFirstError(err)
 	}
-	return d.failed(d.helper.finish())
+	return d.keepFirstError(d.helper.waitForCommands())
 }
 
-func (d *Device) copy(how func(id int, bytes []byte) error, slices []any) error {
+func (d *Device) transferSlices(transfer func(id int, bytes []byte) error, slices []any) error {
 	if d.err != nil {
 		return d.err
 	}
 	for _, s := range slices {
-		bytes, used, err := memory(s)
+		bytes, used, err := sliceBytes(s)
 		if err != nil {
 			return err
 		}
@@ -217,7 +219,7 @@ func (d *Device) copy(how func(id int, bytes []byte) error, slices []any) error 
 		if !ok || len(bytes) == 0 {
 			continue
 		}
-		if err := how(b.id, b.bytes[:used]); err != nil {
+		if err := transfer(b.id, b.bytes[:used]); err != nil {
 			return err
 		}
 	}

@@ -5,4 +5,4 @@ package device
 import _ "embed"
 
 //go:embed helper-linux-arm64.gz
-var packed []byte
+var compressedHelper []byte

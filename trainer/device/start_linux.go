@@ -18,9 +18,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// start starts the helper program.
-func start(ctx context.Context, env []string) (*helper, error) {
-	memory, err := inMemory("swath-shared")
+// startHelper starts the helper program.
+func startHelper(ctx context.Context, env []string) (*helper, error) {
+	memory, err := createMemoryFile("swath-shared")
 	if err != nil {
 		return nil, fmt.Errorf("sharing memory: %w", err)
 	}
@@ -32,7 +32,7 @@ func start(ctx context.Context, env []string) (*helper, error) {
 	if err != nil {
 		return nil, fmt.Errorf("sharing memory: %w", err)
 	}
-	h := &helper{env: env, shared: shared, release: func() { _ = unix.Munmap(shared) }}
+	h := &helper{env: env, sharedMemory: shared, release: func() { _ = unix.Munmap(shared) }}
 	if err := h.start(ctx, memory); err != nil {
 		h.release()
 		return nil, err
@@ -42,17 +42,17 @@ func start(ctx context.Context, env []string) (*helper, error) {
 
 // start runs the program from memory, or where that is forbidden from a temporary file.
 func (h *helper) start(ctx context.Context, memory *os.File) error {
-	program, err := inMemory("swath-gpu")
+	program, err := createMemoryFile("swath-gpu")
 	if err != nil {
 		return fmt.Errorf("unpacking the GPU's helper program: %w", err)
 	}
 	defer func() { _ = program.Close() }()
-	if err := unpack(program); err != nil {
+	if err := unpackHelper(program); err != nil {
 		return err
 	}
 	err = h.run(ctx, "/proc/self/fd/4", memory, program) // the second of the extra files, which begin at 3
 	if errors.Is(err, fs.ErrPermission) {
-		err = h.runFile(ctx, memory)
+		err = h.runFromTempFile(ctx, memory)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("starting the GPU's helper program, which needs the system's C library (glibc), as GPU drivers do: %w", err)
@@ -63,13 +63,13 @@ func (h *helper) start(ctx context.Context, memory *os.File) error {
 	return nil
 }
 
-func (h *helper) runFile(ctx context.Context, memory *os.File) error {
+func (h *helper) runFromTempFile(ctx context.Context, memory *os.File) error {
 	f, err := os.CreateTemp("", "swath-gpu-*")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.Remove(f.Name()) }() // a running program needs no name
-	err = errors.Join(unpack(f), f.Chmod(0o700), f.Close())
+	err = errors.Join(unpackHelper(f), f.Chmod(0o700), f.Close())
 	if err != nil {
 		return err
 	}
@@ -89,14 +89,14 @@ func (h *helper) run(ctx context.Context, path string, files ...*os.File) error 
 		return err
 	}
 	h.in = in
-	h.buffered = bufio.NewWriter(in)
+	h.writer = bufio.NewWriter(in)
 	h.answers = gob.NewDecoder(out)
-	h.commands = gob.NewEncoder(h.buffered)
+	h.commands = gob.NewEncoder(h.writer)
 	return h.process.Start()
 }
 
-// inMemory makes a file that exists only in memory, until the last process closes it.
-func inMemory(name string) (*os.File, error) {
+// createMemoryFile makes a file that exists only in memory, until the last process closes it.
+func createMemoryFile(name string) (*os.File, error) {
 	fd, err := unix.MemfdCreate(name, unix.MFD_CLOEXEC)
 	if err != nil {
 		return nil, err
@@ -104,9 +104,9 @@ func inMemory(name string) (*os.File, error) {
 	return os.NewFile(uintptr(fd), name), nil
 }
 
-// unpack writes the helper program to a file.
-func unpack(to io.Writer) error {
-	z, err := gzip.NewReader(bytes.NewReader(packed))
+// unpackHelper writes the helper program to a file.
+func unpackHelper(to io.Writer) error {
+	z, err := gzip.NewReader(bytes.NewReader(compressedHelper))
 	if err == nil {
 		_, err = io.Copy(to, z)
 	}

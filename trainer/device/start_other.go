@@ -8,6 +8,6 @@ import (
 	"runtime"
 )
 
-func start(context.Context, []string) (*helper, error) {
+func startHelper(context.Context, []string) (*helper, error) {
 	return nil, fmt.Errorf("trainers can use GPUs only on Linux for amd64 and arm64, but this is %s for %s", runtime.GOOS, runtime.GOARCH)
 }

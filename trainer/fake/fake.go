@@ -45,8 +45,8 @@ import (
 	"swath/trainer/protocol"
 )
 
-// knobs are the parameters that control the trainer's behaviour.
-type knobs struct {
+// options are the parameters that control the trainer's behaviour.
+type options struct {
 	Steps      int64
 	StepMS     float64
 	Curve      string
@@ -61,11 +61,11 @@ type knobs struct {
 	Memory     int
 	Message    string
 
-	loss float64 // the final one
+	finalLoss float64 // the final one
 }
 
-// fields maps the names of the parameters to the fields that hold them.
-func (k *knobs) fields() map[string]any {
+// fieldsByParam maps the names of the parameters to the fields that hold them.
+func (k *options) fieldsByParam() map[string]any {
 	return map[string]any{
 		"steps": &k.Steps, "step_ms": &k.StepMS, "curve": &k.Curve, "seed": &k.Seed, "print": &k.Print,
 		"exit_code": &k.ExitCode, "crash_at": &k.CrashAt, "diverge_at": &k.DivergeAt, "hang": &k.Hang,
@@ -79,7 +79,7 @@ func Curves() []string { return []string{"bowl", "flat", "noisy"} }
 // Validate reports whether the trainer can work with the parameters. Its errors wrap
 // [protocol.ErrSpec] and name the parameter.
 func Validate(params map[string]any) error {
-	_, err := read(params)
+	_, err := parseOptions(params)
 	return err
 }
 
@@ -87,12 +87,12 @@ func Validate(params map[string]any) error {
 // loss is the sum of (x - 0.5)² over all numeric parameters x that are not knobs. The
 // accuracy is 1/(1+loss).
 func Final(params map[string]any) (loss, accuracy float64) {
-	knob := new(knobs).fields()
+	knob := new(options).fieldsByParam()
 	for _, name := range slices.Sorted(maps.Keys(params)) { // a floating-point sum depends on the order
 		if _, ok := knob[name]; ok {
 			continue
 		}
-		if x, ok := number(params[name]); ok {
+		if x, ok := toFloat(params[name]); ok {
 			loss += (x - 0.5) * (x - 0.5)
 		}
 	}
@@ -101,7 +101,7 @@ func Final(params map[string]any) (loss, accuracy float64) {
 
 func accuracyOf(loss float64) float64 { return 1 / (1 + loss) }
 
-func number(v any) (float64, bool) {
+func toFloat(v any) (float64, bool) {
 	switch v := v.(type) {
 	case float64:
 		return v, true
@@ -113,10 +113,10 @@ func number(v any) (float64, bool) {
 	return 0, false
 }
 
-// read decodes and checks the knobs.
-func read(params map[string]any) (knobs, error) {
-	k := knobs{Steps: 10, Curve: "bowl"}
-	fields := k.fields()
+// parseOptions decodes and checks the knobs.
+func parseOptions(params map[string]any) (options, error) {
+	k := options{Steps: 10, Curve: "bowl"}
+	fields := k.fieldsByParam()
 	for _, name := range slices.Sorted(maps.Keys(fields)) { // the same error first every time
 		v, ok := params[name]
 		if !ok {
@@ -152,7 +152,7 @@ func read(params map[string]any) (knobs, error) {
 	case k.Memory < 0 || k.Memory > 1<<20:
 		return k, bad("memory", k.Memory, "0 to 1048576 (MiB)")
 	}
-	k.loss, _ = Final(params)
+	k.finalLoss, _ = Final(params)
 	return k, nil
 }
 
@@ -171,7 +171,7 @@ func Run(ctx context.Context, s *protocol.Session) error {
 	if err := json.Unmarshal(s.Params, &params); err != nil {
 		return fmt.Errorf("%w: not a JSON object: %w", protocol.ErrSpec, err)
 	}
-	k, err := read(params)
+	k, err := parseOptions(params)
 	if err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func Run(ctx context.Context, s *protocol.Session) error {
 		signal.Ignore(syscall.SIGTERM)
 		ctx = context.WithoutCancel(ctx)
 	}
-	memory := touch(k.Memory)
+	memory := allocateMemory(k.Memory)
 	if err := writeGarbage(s.ReportPath, k.Garbage); err != nil {
 		return err
 	}
@@ -190,7 +190,7 @@ func Run(ctx context.Context, s *protocol.Session) error {
 		if s.Attempt <= k.CrashAt && step > k.Steps/2 {
 			return fmt.Errorf("crash_at is %d, and this is attempt %d", k.CrashAt, s.Attempt)
 		}
-		loss := k.at(step)
+		loss := k.lossAt(step)
 		put := s.Report
 		if k.Print {
 			put = s.Print
@@ -224,28 +224,28 @@ func Run(ctx context.Context, s *protocol.Session) error {
 	return nil
 }
 
-// at returns the loss at a step: the final loss plus a part that shrinks to 0 at the last
+// lossAt returns the loss at a step: the final loss plus a part that shrinks to 0 at the last
 // step.
-func (k knobs) at(step int64) float64 {
+func (k options) lossAt(step int64) float64 {
 	if step == k.DivergeAt {
 		return math.NaN()
 	}
 	left := 1 - float64(step)/float64(k.Steps)
 	switch k.Curve {
 	case "flat":
-		return k.loss
+		return k.finalLoss
 	case "noisy":
 		h := fnv.New64a()
 		fmt.Fprintf(h, "%d/%d", k.Seed, step)
 		noise := float64(h.Sum64()>>11)/(1<<53) - 0.5
-		return k.loss + left*(1+noise)
+		return k.finalLoss + left*(1+noise)
 	default:
-		return k.loss + left
+		return k.finalLoss + left
 	}
 }
 
-// touch allocates memory and writes to every page of it.
-func touch(mib int) []byte {
+// allocateMemory allocates memory and writes to every page of it.
+func allocateMemory(mib int) []byte {
 	b := make([]byte, mib<<20)
 	for i := 0; i < len(b); i += 4096 {
 		b[i] = 1

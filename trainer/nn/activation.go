@@ -100,12 +100,12 @@ func (n *Net) Activate(x *Tensor, name string, a Activation) *Tensor {
 	if err := a.check(); err != nil {
 		return n.fail(label, err)
 	}
-	op := &activate{base: n.newBase(label, x.node.Shape().Clone(), x.node), net: n, name: name, act: a, y: n.space.tensor(name+".out", x.node.Shape()...)}
+	op := &activate{baseOp: n.newBaseOp(label, x.node.Shape().Clone(), x.node), net: n, name: name, act: a, y: n.space.tensor(name+".out", x.node.Shape()...)}
 	return n.apply(label, op, x.node)
 }
 
 type activate struct {
-	base
+	baseOp
 	net  *Net
 	name string
 	act  Activation
@@ -130,16 +130,16 @@ func (a *activate) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 }
 
 // DiffWRT says that an activation is differentiable.
-func (a *activate) DiffWRT(n int) []bool { return all(n) }
+func (a *activate) DiffWRT(n int) []bool { return allTrue(n) }
 
 // SymDiff adds the backward operation.
 func (a *activate) SymDiff(_ gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	op := &activateGrad{fwd: a, dx: a.net.space.tensor(a.name+".dx", a.result...)}
-	return a.net.backward(op, &op.base, a.label, []gradient{{"dx", op.dx}}, grad, output)
+	return a.net.addBackwardOp(op, &op.baseOp, a.label, []gradient{{"dx", op.dx}}, grad, output)
 }
 
 type activateGrad struct {
-	base
+	baseOp
 	fwd *activate
 	dx  *tensor.Dense
 }

@@ -43,7 +43,7 @@ func (n *Net) AdaIN(x, style *Tensor, name string, spec AdaINSpec) *Tensor {
 	if err := spec.Activation.checkForNorm(); err != nil {
 		return n.fail(label, err)
 	}
-	op := &adain{base: n.newBase(label, s.Clone(), x.node, style.node), net: n, name: name, batch: s[0], pixels: s[1] * s[2], channels: s[3],
+	op := &adain{baseOp: n.newBaseOp(label, s.Clone(), x.node, style.node), net: n, name: name, batch: s[0], pixels: s[1] * s[2], channels: s[3],
 		epsilon: cmp.Or(spec.Epsilon, adainEpsilon), slope: spec.Activation.slope(), reuse: spec.Reuse,
 		norms: make([]channelNorm, s[0]), y: n.space.tensor(name+".out", s...)}
 	mean, rstd := n.space.floats(name+".mean", s[0]*s[3]), n.space.floats(name+".rstd", s[0]*s[3])
@@ -56,7 +56,7 @@ func (n *Net) AdaIN(x, style *Tensor, name string, spec AdaINSpec) *Tensor {
 
 // adain keeps the statistics of each image for the backward pass.
 type adain struct {
-	base
+	baseOp
 	net                     *Net
 	name                    string
 	batch, pixels, channels int
@@ -64,7 +64,7 @@ type adain struct {
 	slope                   float32 // of the activation
 	reuse                   bool
 	norms                   []channelNorm // of each image
-	device                  *norms        // the same on a device
+	device                  *deviceNorm   // the same on a device
 	y                       *tensor.Dense
 }
 
@@ -90,11 +90,11 @@ func (a *adain) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 			scale[j] = 1 + s
 		}
 		if a.reuse {
-			norm.prepare(scale, row[c:])
+			norm.setScaleAndShift(scale, row[c:])
 			return
 		}
 		a.moments(norm, x[at:end])
-		norm.prepare(scale, row[c:])
+		norm.setScaleAndShift(scale, row[c:])
 		norm.rows.Apply(y[at:end], x[at:end])
 	})
 	return a.y, nil
@@ -102,7 +102,7 @@ func (a *adain) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 
 // moments sets the statistics of one image.
 func (a *adain) moments(norm *channelNorm, x []float32) {
-	c, n := a.channels, blocks(a.pixels)
+	c, n := a.channels, rowBlockCount(a.pixels)
 	scratch := a.net.space.acquire(2*n*c + momentsScratch(c))
 	defer a.net.space.release(scratch)
 	means, m2s := scratch[:n*c], scratch[n*c:2*n*c]
@@ -112,23 +112,23 @@ func (a *adain) moments(norm *channelNorm, x []float32) {
 	}
 	mean, variance := make([]float64, c), make([]float64, c)
 	mergeMoments(a.pixels, c, means, m2s, mean, variance)
-	norm.set(mean, variance, a.epsilon)
+	norm.setMoments(mean, variance, a.epsilon)
 }
 
 // DiffWRT says that the normalisation is differentiable with regard to both inputs.
-func (a *adain) DiffWRT(n int) []bool { return all(n) }
+func (a *adain) DiffWRT(n int) []bool { return allTrue(n) }
 
 // SymDiff adds the backward operation and the pick of the style's gradient.
 func (a *adain) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	n := a.net
 	op := &adainGrad{fwd: a, dx: n.space.tensor(a.name+".dx", in[0].Shape()...), dstyle: n.space.tensor(a.name+".dstyle", in[1].Shape()...)}
-	return n.backward(op, &op.base, a.label, []gradient{{"dx", op.dx}, {"dstyle", op.dstyle}}, grad, in[0], output)
+	return n.addBackwardOp(op, &op.baseOp, a.label, []gradient{{"dx", op.dx}, {"dstyle", op.dstyle}}, grad, in[0], output)
 }
 
 // adainGrad computes dx and fills the style's gradient. Its last input is the forward
 // result, which only makes it run after the forward operation.
 type adainGrad struct {
-	base
+	baseOp
 	fwd        *adain
 	dx, dstyle *tensor.Dense
 }
@@ -151,8 +151,8 @@ func (g *adainGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		dscale := row[:c]
 		dshift := row[c:]
 		norm.rows.Sum(dshift, dscale, x[at:end], dy[at:end])
-		norm.finish(dscale)
-		offset, tilt := norm.input(dscale, dshift, a.pixels)
+		norm.finishScaleGrad(dscale)
+		offset, tilt := norm.inputGradTerms(dscale, dshift, a.pixels)
 		norm.rows.Input(dx[at:end], x[at:end], dy[at:end], offset, tilt)
 	})
 	return g.dx, nil

@@ -23,14 +23,14 @@ func (n *Net) Attention(qkv *Tensor, name string, tokens, heads int) *Tensor {
 		return nil
 	}
 	label := "attention " + name
-	rows, cols, err := matrix(qkv.node)
+	rows, cols, err := matrixShape(qkv.node)
 	if err == nil {
 		err = checkHeads(rows, cols, tokens, heads)
 	}
 	if err != nil {
 		return n.fail(label, err)
 	}
-	op := &attention{base: n.newBase(label, tensor.Shape{rows, cols / 3}, qkv.node), net: n, name: name,
+	op := &attention{baseOp: n.newBaseOp(label, tensor.Shape{rows, cols / 3}, qkv.node), net: n, name: name,
 		batch: rows / tokens, tokens: tokens, heads: heads, dim: cols / 3,
 		y: n.space.tensor(name+".out", rows, cols/3)}
 	return n.apply(label, op, qkv.node)
@@ -48,7 +48,7 @@ func checkHeads(rows, cols, tokens, heads int) error {
 }
 
 type attention struct {
-	base
+	baseOp
 	net                       *Net
 	name                      string
 	batch, tokens, heads, dim int
@@ -70,16 +70,16 @@ func (a *attention) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 }
 
 // DiffWRT says that attention is differentiable.
-func (a *attention) DiffWRT(n int) []bool { return all(n) }
+func (a *attention) DiffWRT(n int) []bool { return allTrue(n) }
 
 // SymDiff adds the backward operation.
 func (a *attention) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	op := &attentionGrad{fwd: a, dqkv: a.net.space.tensor(a.name+".dqkv", a.batch*a.tokens, 3*a.dim)}
-	return a.net.backward(op, &op.base, a.label, []gradient{{"dqkv", op.dqkv}}, grad, in[0], output)
+	return a.net.addBackwardOp(op, &op.baseOp, a.label, []gradient{{"dqkv", op.dqkv}}, grad, in[0], output)
 }
 
 type attentionGrad struct {
-	base
+	baseOp
 	fwd  *attention
 	dqkv *tensor.Dense
 }

@@ -15,10 +15,10 @@ type gradient struct {
 	out  *tensor.Dense
 }
 
-// backward adds the backward operation, on the given inputs, of the operation called
+// addBackwardOp adds the backward operation, on the given inputs, of the operation called
 // label. results has a gradient for each input of the forward operation. The backward
 // operation returns the first gradient that is wanted, and picks return the others.
-func (n *Net) backward(op gorgonia.Op, b *base, label string, results []gradient, inputs ...*gorgonia.Node) (gorgonia.Nodes, error) {
+func (n *Net) addBackwardOp(op gorgonia.Op, b *baseOp, label string, results []gradient, inputs ...*gorgonia.Node) (gorgonia.Nodes, error) {
 	grads := make(gorgonia.Nodes, len(results))
 	var node *gorgonia.Node
 	var errs []error
@@ -28,7 +28,7 @@ func (n *Net) backward(op gorgonia.Op, b *base, label string, results []gradient
 		case r.out == nil:
 			continue
 		case node == nil:
-			*b = n.newBase(label+" backward", r.out.Shape().Clone(), inputs...)
+			*b = n.newBaseOp(label+" backward", r.out.Shape().Clone(), inputs...)
 			if node, err = gorgonia.ApplyOp(op, inputs...); err != nil {
 				return nil, fmt.Errorf("%s: %w", b.label, err)
 			}
@@ -42,8 +42,8 @@ func (n *Net) backward(op gorgonia.Op, b *base, label string, results []gradient
 	return grads, errors.Join(errs...)
 }
 
-// firstOf returns the first gradient that is wanted: what a backward operation returns.
-func firstOf(results []gradient) *tensor.Dense {
+// firstWantedGradient returns the first gradient that is wanted: what a backward operation returns.
+func firstWantedGradient(results []gradient) *tensor.Dense {
 	for _, r := range results {
 		if r.out != nil {
 			return r.out

@@ -2,11 +2,11 @@ package nn
 
 import "swath/trainer/nn/kernel"
 
-// banded computes the three products of a window with few weights, such as that of a layer next to the image. A goroutine
+// bandedWindow computes the three products of a window with few weights, such as that of a layer next to the image. A goroutine
 // makes the columns of a band, which is a few rows of pixels, and multiplies them with packed weights that all goroutines
 // share. It uses the result immediately, so that everything stays in its cache. More weights would not fit beside a band, and would be
 // read again for each band: [window] describes how they are multiplied.
-type banded struct {
+type bandedWindow struct {
 	*window
 	space *Workspace
 }
@@ -22,17 +22,19 @@ const (
 
 // isBanded reports whether banded computes the products of w. It depends on the shape only, because banded rounds differently.
 func (w *window) isBanded() bool {
-	return !w.direct() && !w.usesWinograd() && w.taps()*w.coarseC <= bandedWeights
+	return !w.isPlainProduct() && !w.usesWinograd() && w.taps()*w.coarseC <= bandedWeights
 }
 
-func (w *window) banded(space *Workspace) *banded { return &banded{window: w, space: space} }
+func (w *window) asBanded(space *Workspace) *bandedWindow {
+	return &bandedWindow{window: w, space: space}
+}
 
 // rows is the number of coarse rows in the batch, and band the number of them in a band.
-func (w *banded) rows() int { return w.batch * w.coarseH }
-func (w *banded) band() int { return max(1, bandElements/(w.coarseW*w.taps())) }
+func (w *bandedWindow) rows() int        { return w.batch * w.coarseH }
+func (w *bandedWindow) rowsPerBand() int { return max(1, bandElements/(w.coarseW*w.taps())) }
 
 // pack returns the weights, or their transpose, packed for products.
-func (w *banded) pack(weights []float32, transpose bool) []float32 {
+func (w *bandedWindow) pack(weights []float32, transpose bool) []float32 {
 	k, n := w.taps(), w.coarseC
 	if transpose {
 		k, n = n, k
@@ -42,10 +44,10 @@ func (w *banded) pack(weights []float32, transpose bool) []float32 {
 	return packed
 }
 
-// down sets coarse to the convolution of fine.
-func (w *banded) down(coarse, fine, weights []float32, then func(lo, hi int)) {
+// convolve sets coarse to the convolution of fine.
+func (w *bandedWindow) convolve(coarse, fine, weights []float32, then func(lo, hi int)) {
 	packed := w.pack(weights, false)
-	kernel.Parallel(w.rows(), w.band(), func(lo, hi int) {
+	kernel.Parallel(w.rows(), w.rowsPerBand(), func(lo, hi int) {
 		pixels := (hi - lo) * w.coarseW
 		columns := w.space.acquire(pixels * w.taps())
 		defer w.space.release(columns)
@@ -57,10 +59,10 @@ func (w *banded) down(coarse, fine, weights []float32, then func(lo, hi int)) {
 	})
 }
 
-// up sets fine to the transposed convolution of coarse.
-func (w *banded) up(fine, coarse, weights []float32, then func(lo, hi int)) {
+// convolveTransposed sets fine to the transposed convolution of coarse.
+func (w *bandedWindow) convolveTransposed(fine, coarse, weights []float32, then func(lo, hi int)) {
 	packed := w.pack(weights, true)
-	band := min(w.fineH, max(1, w.band()-ceilDiv(w.kernel, w.stride))*w.stride) // of an image's fine rows
+	band := min(w.fineH, max(1, w.rowsPerBand()-ceilDiv(w.kernel, w.stride))*w.stride) // of an image's fine rows
 	bands := ceilDiv(w.fineH, band)
 	kernel.Parallel(w.batch*bands, 1, func(from, to int) {
 		for task := from; task < to; task++ {
@@ -81,23 +83,23 @@ func (w *banded) up(fine, coarse, weights []float32, then func(lo, hi int)) {
 	})
 }
 
-// wgrad sets dw to the gradient of the weights for the gradient coarse.
-func (w *banded) wgrad(dw, fine, coarse []float32) {
+// weightGrad sets dw to the gradient of the weights for the gradient coarse.
+func (w *bandedWindow) weightGrad(dw, fine, coarse []float32) {
 	n := len(dw)
 	part := ceilDiv(w.rows(), bandSums)
 	partial := w.space.floats("conv.partial", ceilDiv(w.rows(), part)*n)
 	kernel.Parallel(w.rows(), part, func(lo, hi int) {
 		// One call may cover several parts.
 		for ; lo < hi; lo += part {
-			w.wgradPart(partial[lo/part*n:][:n], fine, coarse, lo, min(lo+part, hi))
+			w.weightGradPart(partial[lo/part*n:][:n], fine, coarse, lo, min(lo+part, hi))
 		}
 	})
 	sumBlocks(dw, partial)
 }
 
-// wgradPart sets dw to the part of coarse rows [lo, hi).
-func (w *banded) wgradPart(dw, fine, coarse []float32, lo, hi int) {
-	band := min(w.band(), hi-lo)
+// weightGradPart sets dw to the part of coarse rows [lo, hi).
+func (w *bandedWindow) weightGradPart(dw, fine, coarse []float32, lo, hi int) {
+	band := min(w.rowsPerBand(), hi-lo)
 	columns := w.space.acquire(band * w.coarseW * w.taps())
 	defer w.space.release(columns)
 	beta := float32(0)

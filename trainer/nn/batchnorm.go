@@ -57,9 +57,9 @@ func (n *Net) BatchNorm(x *Tensor, name string, s BatchNormSpec) *Tensor {
 	if n.err != nil {
 		return nil
 	}
-	op := &batchNorm{base: n.newBase(label, shape.Clone(), x.node, gamma, beta), net: n, name: name,
+	op := &batchNorm{baseOp: n.newBaseOp(label, shape.Clone(), x.node, gamma, beta), net: n, name: name,
 		rows: shape.TotalSize() / c, channels: c, reuse: s.Reuse,
-		want: n.wanted(x.node, gamma, beta), running: [2]*Param{mean, variance},
+		needsGrad: n.needsGradients(x.node, gamma, beta), runningStats: [2]*Param{mean, variance},
 		norm: newChannelNorm(n.space.floats(name+".μ", c), n.space.floats(name+".rstd", c), s.Activation.slope()),
 		y:    n.space.tensor(name+".out", shape...)}
 	return n.apply(label, op, x.node, gamma, beta)
@@ -67,15 +67,15 @@ func (n *Net) BatchNorm(x *Tensor, name string, s BatchNormSpec) *Tensor {
 
 // batchNorm keeps mean and 1/sqrt(σ²+ε) of each channel for the backward pass.
 type batchNorm struct {
-	base
+	baseOp
 	net            *Net
 	name           string
 	rows, channels int
 	reuse          bool
-	want           []bool    // which inputs get gradients
-	running        [2]*Param // mean and variance
+	needsGrad      []bool    // which inputs get gradients
+	runningStats   [2]*Param // mean and variance
 	norm           channelNorm
-	device         *norms // norm on a device
+	device         *deviceNorm // norm on a device
 	y              *tensor.Dense
 }
 
@@ -89,20 +89,20 @@ func (b *batchNorm) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		return nil, b.errMismatch(in.err)
 	}
 	if b.reuse {
-		b.norm.prepare(gamma, beta)
+		b.norm.setScaleAndShift(gamma, beta)
 		return b.y, nil
 	}
 	mean, variance := make([]float64, b.channels), make([]float64, b.channels)
 	if b.net.clock != nil {
 		b.moments(x, mean, variance)
-		b.updateRunning(mean, variance)
+		b.updateRunningStats(mean, variance)
 	} else {
 		for c := range mean {
-			mean[c], variance[c] = float64(b.running[0].Data()[c]), float64(b.running[1].Data()[c])
+			mean[c], variance[c] = float64(b.runningStats[0].Data()[c]), float64(b.runningStats[1].Data()[c])
 		}
 	}
-	b.norm.set(mean, variance, batchNormEpsilon)
-	b.norm.prepare(gamma, beta)
+	b.norm.setMoments(mean, variance, batchNormEpsilon)
+	b.norm.setScaleAndShift(gamma, beta)
 	y := b.y.Data().([]float32)
 	eachBlock(b.rows, func(_, lo, hi int) {
 		at, end := lo*b.channels, hi*b.channels
@@ -114,8 +114,8 @@ func (b *batchNorm) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 // moments computes mean and variance of each channel.
 func (b *batchNorm) moments(x []float32, mean, variance []float64) {
 	c := b.channels
-	means := b.net.space.floats("batchnorm.mean", blocks(b.rows)*c)
-	m2s := b.net.space.floats("batchnorm.m2", blocks(b.rows)*c)
+	means := b.net.space.floats("batchnorm.mean", rowBlockCount(b.rows)*c)
+	m2s := b.net.space.floats("batchnorm.m2", rowBlockCount(b.rows)*c)
 	eachBlock(b.rows, func(block, lo, hi int) {
 		scratch := b.net.space.acquire(momentsScratch(c))
 		defer b.net.space.release(scratch)
@@ -124,11 +124,11 @@ func (b *batchNorm) moments(x []float32, mean, variance []float64) {
 	mergeMoments(b.rows, c, means, m2s, mean, variance)
 }
 
-// updateRunning moves the running statistics towards the batch's. The running variance is the
+// updateRunningStats moves the running statistics towards the batch's. The running variance is the
 // unbiased one, as in PyTorch.
-func (b *batchNorm) updateRunning(mean, variance []float64) {
+func (b *batchNorm) updateRunningStats(mean, variance []float64) {
 	unbiased := float64(b.rows) / float64(max(b.rows-1, 1))
-	m, v := b.running[0].Data(), b.running[1].Data()
+	m, v := b.runningStats[0].Data(), b.runningStats[1].Data()
 	for c := range m {
 		m[c] += float32(batchNormMomentum * (mean[c] - float64(m[c])))
 		v[c] += float32(batchNormMomentum * (unbiased*variance[c] - float64(v[c])))
@@ -136,7 +136,7 @@ func (b *batchNorm) updateRunning(mean, variance []float64) {
 }
 
 // DiffWRT says which inputs get gradients.
-func (b *batchNorm) DiffWRT(int) []bool { return b.want }
+func (b *batchNorm) DiffWRT(int) []bool { return b.needsGrad }
 
 // SymDiff adds the backward operation and the picks of the gradients that it does not return.
 func (b *batchNorm) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
@@ -145,23 +145,23 @@ func (b *batchNorm) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gor
 		return nil, fmt.Errorf("%s: the net is for evaluation, where statistics do not depend on the input; differentiate one for training", b.label)
 	}
 	op := &batchNormGrad{fwd: b, dgamma: n.space.tensor(b.name+".dgamma", b.channels), dbeta: n.space.tensor(b.name+".dbeta", b.channels)}
-	if b.want[0] {
+	if b.needsGrad[0] {
 		op.dx = n.space.tensor(b.name+".dx", in[0].Shape()...)
 	}
 	results := []gradient{{"dx", op.dx}, {"dγ", op.dgamma}, {"dβ", op.dbeta}}
-	for i, want := range b.want {
+	for i, want := range b.needsGrad {
 		if !want {
 			results[i].out = nil
 		}
 	}
-	op.returns = firstOf(results)
-	return n.backward(op, &op.base, b.label, results, grad, in[0], output)
+	op.returns = firstWantedGradient(results)
+	return n.addBackwardOp(op, &op.baseOp, b.label, results, grad, in[0], output)
 }
 
 // batchNormGrad computes dx, dγ and dβ. Its last input is the forward result, which only makes it run after the forward
 // operation.
 type batchNormGrad struct {
-	base
+	baseOp
 	fwd               *batchNorm
 	dx, dgamma, dbeta *tensor.Dense // dx is nil where x is data
 	returns           *tensor.Dense
@@ -176,7 +176,7 @@ func (g *batchNormGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		return nil, g.errMismatch(in.err)
 	}
 	space := b.net.space
-	scales, shifts := space.floats("batchnorm.dgamma", blocks(b.rows)*c), space.floats("batchnorm.dbeta", blocks(b.rows)*c)
+	scales, shifts := space.floats("batchnorm.dgamma", rowBlockCount(b.rows)*c), space.floats("batchnorm.dbeta", rowBlockCount(b.rows)*c)
 	eachBlock(b.rows, func(block, lo, hi int) {
 		scale, shift := scales[block*c:(block+1)*c], shifts[block*c:(block+1)*c]
 		clear(scale)
@@ -186,10 +186,10 @@ func (g *batchNormGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	dgamma, dbeta := g.dgamma.Data().([]float32), g.dbeta.Data().([]float32)
 	sumBlocks(dgamma, scales)
 	sumBlocks(dbeta, shifts)
-	b.norm.finish(dgamma)
+	b.norm.finishScaleGrad(dgamma)
 	if g.dx != nil {
 		dx := g.dx.Data().([]float32)
-		offset, tilt := b.norm.input(dgamma, dbeta, b.rows)
+		offset, tilt := b.norm.inputGradTerms(dgamma, dbeta, b.rows)
 		eachBlock(b.rows, func(_, lo, hi int) {
 			at, end := lo*c, hi*c
 			b.norm.rows.Input(dx[at:end], x[at:end], dy[at:end], offset, tilt)

@@ -25,27 +25,27 @@ func newChannelNorm(mean, rstd []float32, slope float32) channelNorm {
 	return channelNorm{mean: mean, rstd: rstd, rows: channel.Norm{Mean: mean, Gain: make([]float32, len(mean)), Slope: slope}}
 }
 
-// set stores mean and variance.
-func (s *channelNorm) set(mean, variance []float64, epsilon float64) {
+// setMoments stores mean and variance.
+func (s *channelNorm) setMoments(mean, variance []float64, epsilon float64) {
 	for c, m := range mean {
 		s.mean[c], s.rstd[c] = float32(m), float32(1/math.Sqrt(variance[c]+epsilon))
 	}
 }
 
-// prepare stores scale and shift. Call it after set.
-func (s *channelNorm) prepare(scale, shift []float32) {
+// setScaleAndShift stores scale and shift. Call it after set.
+func (s *channelNorm) setScaleAndShift(scale, shift []float32) {
 	kernel.Mul(s.rows.Gain, scale, s.rstd)
 	s.rows.Shift = shift
 }
 
-// finish turns Σ g·(x-μ) over all rows into the gradient of scale, Σ g·x̂. The gradient
+// finishScaleGrad turns Σ g·(x-μ) over all rows into the gradient of scale, Σ g·x̂. The gradient
 // of shift needs no such step: it is Σ g.
-func (s *channelNorm) finish(dscale []float32) { kernel.Mul(dscale, dscale, s.rstd) }
+func (s *channelNorm) finishScaleGrad(dscale []float32) { kernel.Mul(dscale, dscale, s.rstd) }
 
-// input returns the terms of the gradient of x that all of a group's rows share,
+// inputGradTerms returns the terms of the gradient of x that all of a group's rows share,
 //
 //	dx = scale·rstd·(g - mean(g) - x̂·mean(g·x̂)) = gain·g - (offset + tilt·(x-μ))
-func (s *channelNorm) input(dscale, dshift []float32, rows int) (offset, tilt []float32) {
+func (s *channelNorm) inputGradTerms(dscale, dshift []float32, rows int) (offset, tilt []float32) {
 	offset, tilt = make([]float32, len(s.mean)), make([]float32, len(s.mean))
 	for c, gain := range s.rows.Gain {
 		offset[c] = gain * dshift[c] / float32(rows)
@@ -89,7 +89,7 @@ func mergeMoments(rows, channels int, means, m2s []float32, mean, variance []flo
 	clear(mean)
 	clear(variance)
 	each := func(f func(n float64, mean, m2 []float32)) {
-		for b := range blocks(rows) {
+		for b := range rowBlockCount(rows) {
 			f(float64(min(rowBlock, rows-b*rowBlock)), means[b*channels:(b+1)*channels], m2s[b*channels:(b+1)*channels])
 		}
 	}

@@ -14,7 +14,7 @@ func (n *Net) ClassAttention(qkv *Tensor, name string, tokens, heads int) *Tenso
 		return nil
 	}
 	label := "class attention " + name
-	rows, cols, err := matrix(qkv.node)
+	rows, cols, err := matrixShape(qkv.node)
 	if err == nil {
 		err = checkHeads(rows, cols, tokens, heads)
 	}
@@ -22,14 +22,14 @@ func (n *Net) ClassAttention(qkv *Tensor, name string, tokens, heads int) *Tenso
 		return n.fail(label, err)
 	}
 	batch, dim := rows/tokens, cols/3
-	op := &classAttention{base: n.newBase(label, tensor.Shape{batch, dim}, qkv.node), net: n, name: name,
+	op := &classAttention{baseOp: n.newBaseOp(label, tensor.Shape{batch, dim}, qkv.node), net: n, name: name,
 		batch: batch, tokens: tokens, heads: heads, dim: dim,
 		p: n.space.floats(name+".p", batch*heads*tokens), y: n.space.tensor(name+".out", batch, dim)}
 	return n.apply(label, op, qkv.node)
 }
 
 type classAttention struct {
-	base
+	baseOp
 	net                       *Net
 	name                      string
 	batch, tokens, heads, dim int
@@ -73,16 +73,16 @@ func classProbabilities(p, qkv []float32, dim, d int) {
 }
 
 // DiffWRT says that attention is differentiable.
-func (a *classAttention) DiffWRT(n int) []bool { return all(n) }
+func (a *classAttention) DiffWRT(n int) []bool { return allTrue(n) }
 
 // SymDiff adds the backward operation.
 func (a *classAttention) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	op := &classAttentionGrad{fwd: a, dqkv: a.net.space.tensor(a.name+".dqkv", a.batch*a.tokens, 3*a.dim)}
-	return a.net.backward(op, &op.base, a.label, []gradient{{"dqkv", op.dqkv}}, grad, in[0], output)
+	return a.net.addBackwardOp(op, &op.baseOp, a.label, []gradient{{"dqkv", op.dqkv}}, grad, in[0], output)
 }
 
 type classAttentionGrad struct {
-	base
+	baseOp
 	fwd  *classAttention
 	dqkv *tensor.Dense
 }

@@ -71,26 +71,26 @@ func (n *Net) conv(x *Tensor, name, kind string, transposed bool, s ConvSpec) *T
 	if n.err != nil {
 		return nil
 	}
-	op := &conv{net: n, name: name, window: win, transposed: transposed, act: s.Activation, bias: s.Bias, reuse: s.Reuse, want: n.wanted(nodes...)}
+	op := &conv{net: n, name: name, window: win, transposed: transposed, act: s.Activation, bias: s.Bias, reuse: s.Reuse, needsGrad: n.needsGradients(nodes...)}
 	result := tensor.Shape{win.batch, win.coarseH, win.coarseW, win.coarseC}
 	if transposed {
 		result = tensor.Shape{win.batch, win.fineH, win.fineW, win.fineC}
 	}
-	op.base = n.newBase(label, result, nodes...)
+	op.baseOp = n.newBaseOp(label, result, nodes...)
 	op.y = n.space.tensor(name+".out", result...)
 	return n.apply(label, op, nodes...)
 }
 
 // conv computes y = act(x∗W + b), or the same with the transposed convolution.
 type conv struct {
-	base
+	baseOp
 	window
 	net              *Net
 	name             string
 	transposed, bias bool
 	reuse            bool
 	act              Activation
-	want             []bool // which inputs get gradients
+	needsGrad        []bool // which inputs get gradients
 	y                *tensor.Dense
 }
 
@@ -120,15 +120,15 @@ func (c *conv) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	}
 	y := c.y.Data().([]float32)
 	if c.transposed {
-		c.up(y, x, w, c.net.space, c.finisher(y, b))
+		c.convolveTransposed(y, x, w, c.net.space, c.biasAndActivationFunc(y, b))
 	} else {
-		c.down(y, x, w, c.net.space, c.finisher(y, b))
+		c.convolve(y, x, w, c.net.space, c.biasAndActivationFunc(y, b))
 	}
 	return c.y, nil
 }
 
-// finisher returns a function that adds the bias to pixels [lo, hi) of y and applies the activation, or nil if there is neither.
-func (c *conv) finisher(y, b []float32) func(lo, hi int) {
+// biasAndActivationFunc returns a function that adds the bias to pixels [lo, hi) of y and applies the activation, or nil if there is neither.
+func (c *conv) biasAndActivationFunc(y, b []float32) func(lo, hi int) {
 	if b == nil && c.act.kind == identity {
 		return nil
 	}
@@ -145,7 +145,7 @@ func (c *conv) finisher(y, b []float32) func(lo, hi int) {
 }
 
 // DiffWRT says which inputs get gradients: neither data nor frozen weights.
-func (c *conv) DiffWRT(int) []bool { return c.want }
+func (c *conv) DiffWRT(int) []bool { return c.needsGrad }
 
 // SymDiff adds the backward operation and the picks of the gradients that it does not return.
 func (c *conv) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
@@ -155,17 +155,17 @@ func (c *conv) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia
 		name string
 		to   **tensor.Dense
 	}{{".dx", &op.dx}, {".dw", &op.dw}, {".db", &op.db}} {
-		if i < len(in) && c.want[i] {
+		if i < len(in) && c.needsGrad[i] {
 			*part.to = n.space.tensor(c.name+part.name, in[i].Shape()...)
 		}
 	}
 	op.results = []gradient{{"dx", op.dx}, {"dW", op.dw}, {"db", op.db}}[:len(in)]
-	return n.backward(op, &op.base, c.label, op.results, grad, in[0], in[1], output)
+	return n.addBackwardOp(op, &op.baseOp, c.label, op.results, grad, in[0], in[1], output)
 }
 
 // convGrad fills dx, dW and db, as far as they are wanted.
 type convGrad struct {
-	base
+	baseOp
 	fwd        *conv
 	dx, dw, db *tensor.Dense
 	results    []gradient
@@ -183,32 +183,32 @@ func (g *convGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	if in.err != nil {
 		return nil, g.errMismatch(in.err)
 	}
-	dz := g.beforeActivation(dy, y)
-	dx, dw := data(g.dx), data(g.dw)
+	dz := g.gradBeforeActivation(dy, y)
+	dx, dw := elementsOrNil(g.dx), elementsOrNil(g.dw)
 	if c.transposed {
-		c.downAndWgrad(dx, dw, dz, x, w, c.net.space)
-		return firstOf(g.results), nil
+		c.convolveAndWeightGrad(dx, dw, dz, x, w, c.net.space)
+		return firstWantedGradient(g.results), nil
 	}
 	if dw != nil {
-		c.wgrad(dw, x, dz, c.net.space)
+		c.weightGrad(dw, x, dz, c.net.space)
 	}
 	if dx != nil {
-		c.up(dx, dz, w, c.net.space, nil)
+		c.convolveTransposed(dx, dz, w, c.net.space, nil)
 	}
-	return firstOf(g.results), nil
+	return firstWantedGradient(g.results), nil
 }
 
-// data returns the elements of a tensor that may be nil.
-func data(t *tensor.Dense) []float32 {
+// elementsOrNil returns the elements of a tensor that may be nil.
+func elementsOrNil(t *tensor.Dense) []float32 {
 	if t == nil {
 		return nil
 	}
 	return t.Data().([]float32)
 }
 
-// beforeActivation returns dz, the gradient before the activation, and fills db with
+// gradBeforeActivation returns dz, the gradient before the activation, and fills db with
 // its sum over the pixels.
-func (g *convGrad) beforeActivation(dy, y []float32) []float32 {
+func (g *convGrad) gradBeforeActivation(dy, y []float32) []float32 {
 	c := g.fwd
 	if c.act.kind == identity && g.db == nil {
 		return dy
@@ -219,7 +219,7 @@ func (g *convGrad) beforeActivation(dy, y []float32) []float32 {
 		// Scratch of one Do call, so all layers of the net share it.
 		dz = c.net.space.floats("conv.dz", len(dy))
 	}
-	partial := c.net.space.floats("conv.partial", blocks(rows)*channels)
+	partial := c.net.space.floats("conv.partial", rowBlockCount(rows)*channels)
 	eachBlock(rows, func(block, lo, hi int) {
 		if c.act.kind != identity {
 			at, end := lo*channels, hi*channels

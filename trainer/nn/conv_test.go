@@ -191,8 +191,8 @@ func TestConvThreads(t *testing.T) {
 	if err != nil || !minimal.usesWinograd() || columns.usesWinograd() || columns.isBanded() || !banded.isBanded() {
 		t.Fatalf("the layers do not show all ways (%v)", err)
 	}
-	if bands := banded.banded(nil).band(); columns.chunk() >= columns.batch || bands >= 19*16 {
-		t.Fatalf("columns are made for %d images, or %d rows, at a time: the test wants several parts", columns.chunk(), bands)
+	if bands := banded.asBanded(nil).rowsPerBand(); columns.imagesPerChunk() >= columns.batch || bands >= 19*16 {
+		t.Fatalf("columns are made for %d images, or %d rows, at a time: the test wants several parts", columns.imagesPerChunk(), bands)
 	}
 	one := results(1)
 	for _, threads := range []int{2, 5} {

@@ -17,19 +17,19 @@ func (n *Net) CrossEntropy(logits, labels *Tensor, name string) *Tensor {
 		return nil
 	}
 	label := "cross-entropy " + name
-	rows, classes, err := matrix(logits.node)
+	rows, classes, err := matrixShape(logits.node)
 	if err != nil {
 		return n.fail(label, err)
 	}
 	if s := labels.node.Shape(); len(s) != 1 || s[0] != rows || labels.node.Dtype() != tensor.Int32 {
 		return n.fail(label, fmt.Errorf("labels are %v of %v, want (%d) of int32", labels.node.Shape(), labels.node.Dtype(), rows))
 	}
-	op := &crossEntropy{base: n.newBase(label, tensor.ScalarShape(), logits.node, labels.node), net: n, name: name, rows: rows, classes: classes}
+	op := &crossEntropy{baseOp: n.newBaseOp(label, tensor.ScalarShape(), logits.node, labels.node), net: n, name: name, rows: rows, classes: classes}
 	return n.apply(label, op, logits.node, labels.node)
 }
 
 type crossEntropy struct {
-	base
+	baseOp
 	net           *Net
 	name          string
 	rows, classes int
@@ -37,7 +37,7 @@ type crossEntropy struct {
 
 // Do computes the mean loss.
 func (c *crossEntropy) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
-	logits, labels, err := c.read(values)
+	logits, labels, err := c.readInputs(values)
 	if err != nil {
 		return nil, c.errMismatch(err)
 	}
@@ -54,8 +54,8 @@ func (c *crossEntropy) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return gorgonia.NewF32(float32(sum / float64(max(counted, 1)))), nil
 }
 
-// read checks the inputs; a label beyond the classes is an error, not a wrong sum.
-func (c *crossEntropy) read(values []gorgonia.Value) (logits []float32, labels []int32, err error) {
+// readInputs checks the inputs; a label beyond the classes is an error, not a wrong sum.
+func (c *crossEntropy) readInputs(values []gorgonia.Value) (logits []float32, labels []int32, err error) {
 	if len(values) < 2 {
 		return nil, nil, errors.New("want logits and labels")
 	}
@@ -96,11 +96,11 @@ func (c *crossEntropy) DiffWRT(int) []bool { return []bool{true, false} }
 // SymDiff adds the backward operation.
 func (c *crossEntropy) SymDiff(in gorgonia.Nodes, _, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	op := &crossEntropyGrad{fwd: c, dx: c.net.space.tensor(c.name+".dx", c.rows, c.classes)}
-	return c.net.backward(op, &op.base, c.label, []gradient{{"dx", op.dx}, {}}, in[0], in[1], grad)
+	return c.net.addBackwardOp(op, &op.baseOp, c.label, []gradient{{"dx", op.dx}, {}}, in[0], in[1], grad)
 }
 
 type crossEntropyGrad struct {
-	base
+	baseOp
 	fwd *crossEntropy
 	dx  *tensor.Dense
 }
@@ -108,7 +108,7 @@ type crossEntropyGrad struct {
 // Do computes (softmax(logits) - onehot(label)) · grad / number of counted rows.
 func (g *crossEntropyGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	c := g.fwd
-	logits, labels, err := c.read(values)
+	logits, labels, err := c.readInputs(values)
 	if err != nil {
 		return nil, g.errMismatch(err)
 	}

@@ -30,16 +30,16 @@ func (n *Net) findDeferrable(w *Trainable) *linearGrad {
 		if !ok || g.dw != p.out {
 			continue
 		}
-		if l := g.fwd; l.in*l.out >= deferWeights && l.rows*(l.in+l.out) < l.in*l.out && n.preserves(g.dy) {
+		if l := g.fwd; l.in*l.out >= deferWeights && l.rows*(l.in+l.out) < l.in*l.out && n.isNeverOverwritten(g.dy) {
 			return g
 		}
 	}
 	return nil
 }
 
-// preserves reports whether the value of node stays unchanged until the end of a run. The operations of this package never
+// isNeverOverwritten reports whether the value of node stays unchanged until the end of a run. The operations of this package never
 // overwrite an input, but Gorgonia's own may, such as the sum of two gradients.
-func (n *Net) preserves(node *gorgonia.Node) bool {
+func (n *Net) isNeverOverwritten(node *gorgonia.Node) bool {
 	for to := n.graph.To(node.ID()); to.Next(); {
 		if to.Node().(*gorgonia.Node).Op().OverwritesInput() >= 0 {
 			return false
@@ -57,31 +57,31 @@ func deferGradients(weights []*Trainable, on bool) {
 	}
 }
 
-// deferred returns the operation that holds the factors of the weight's gradient, or nil if the gradient is stored.
-func (t *Trainable) deferred() *linearGrad {
-	if t.deferrable == nil || t.deferrable.pending == nil {
+// deferredGradOp returns the operation that holds the factors of the weight's gradient, or nil if the gradient is stored.
+func (t *Trainable) deferredGradOp() *linearGrad {
+	if t.deferrable == nil || t.deferrable.pendingFactors == nil {
 		return nil
 	}
 	return t.deferrable
 }
 
-// store computes the gradient and stores it, if it was deferred.
-func (t *Trainable) store() {
-	if g := t.deferred(); g != nil {
-		g.weightGradient(*g.pending)
-		g.pending = nil
+// computeDeferredGrad computes the gradient and stores it, if it was deferred.
+func (t *Trainable) computeDeferredGrad() {
+	if g := t.deferredGradOp(); g != nil {
+		g.weightGradient(*g.pendingFactors)
+		g.pendingFactors = nil
 	}
 }
 
-// surelyFinite reports whether the product is known to be finite. By the Cauchy-Schwarz inequality, neither an element nor
+// isProductKnownFinite reports whether the product is known to be finite. By the Cauchy-Schwarz inequality, neither an element nor
 // a partial sum exceeds the product of the factors' norms. The margin covers rounding.
-func (f *factors) surelyFinite() bool {
+func (f *factors) isProductKnownFinite() bool {
 	return math.Sqrt(kernel.Dot(f.x, f.x)*kernel.Dot(f.dz, f.dz)) < math.MaxFloat32/4
 }
 
-// adam updates the layer's weights w by the deferred gradient.
-func (g *linearGrad) adam(w, m, v []float32, constants [8]float32) {
-	l, f := g.fwd, g.pending
+// applyAdam updates the layer's weights w by the deferred gradient.
+func (g *linearGrad) applyAdam(w, m, v []float32, constants [8]float32) {
+	l, f := g.fwd, g.pendingFactors
 	for _, c := range l.parts {
 		kernel.AdamProduct(w[c.from:], m[c.from:], v[c.from:], l.out, l.in, c.to-c.from, l.rows/c.every,
 			f.x, c.every*l.in, f.dz[c.from:], c.every*l.out, constants)

@@ -56,7 +56,7 @@ func (w *wideNet) step(t *testing.T, o Optimizer) (finite bool) {
 
 func (w *wideNet) deferred() (names []string) {
 	for _, weight := range w.weights {
-		if weight.deferred() != nil {
+		if weight.deferredGradOp() != nil {
 			names = append(names, strings.TrimSuffix(weight.Name(), ".weight"))
 		}
 	}
@@ -76,7 +76,7 @@ func TestDeferredGradientsTrainAlike(t *testing.T) {
 		t.Errorf("deferred gradients: %v, want %v", got, want)
 	}
 	for i, w := range deferred.weights {
-		if g := w.deferred(); g != nil && slices.ContainsFunc(data(g.dw), func(v float32) bool { return v != 0 }) {
+		if g := w.deferredGradOp(); g != nil && slices.ContainsFunc(elementsOrNil(g.dw), func(v float32) bool { return v != 0 }) {
 			t.Errorf("the gradient of %s was stored", w.Name())
 		}
 		got, err := w.Grad()

@@ -41,21 +41,21 @@ type Grid struct {
 	Members int
 }
 
-// members is the size of a group of most kernels, GROUP in device.h.
-const members = 128
+// groupSize is the size of a group of most kernels, GROUP in device.h.
+const groupSize = 128
 
-// each is the grid with a member for each of n elements.
-func each(n int) Grid { return Grid{X: (n + members - 1) / members, Members: members} }
+// elementGrid is the grid with a member for each of n elements.
+func elementGrid(n int) Grid { return Grid{X: (n + groupSize - 1) / groupSize, Members: groupSize} }
 
-// groups is the grid with a group for each of n rows.
-func groups(n int) Grid { return Grid{X: n, Members: members} }
+// groupPerRowGrid is the grid with a group for each of n rows.
+func groupPerRowGrid(n int) Grid { return Grid{X: n, Members: groupSize} }
 
-// teams is the grid with a team of members for each of n rows, TEAM in device.h.
-func teams(n int) Grid { return each(n * 32) }
+// teamPerRowGrid is the grid with a team of members for each of n rows, TEAM in device.h.
+func teamPerRowGrid(n int) Grid { return elementGrid(n * 32) }
 
-// matrixOf is the grid with a member for each element of a matrix, ROW and COL in device.h.
-func matrixOf(rows, cols int) Grid {
-	return Grid{X: rows, Y: (cols + members - 1) / members, Members: members}
+// matrixGrid is the grid with a member for each element of a matrix, ROW and COL in device.h.
+func matrixGrid(rows, cols int) Grid {
+	return Grid{X: rows, Y: (cols + groupSize - 1) / groupSize, Members: groupSize}
 }
 
 // launcher is an operation that devices compute. Its kernels compute what Do does, and launch
@@ -68,24 +68,24 @@ type launcher interface {
 
 // runOn computes the program on a device.
 func (p *Program) runOn(d Device) error {
-	if err := d.Upload(p.dirty()...); err != nil {
+	if err := d.Upload(p.buffersToUpload()...); err != nil {
 		return err
 	}
 	return d.Run(p, func() error { return p.net.launchAll(d) })
 }
 
-// dirty returns the memory that the CPU may have changed since the last run.
-func (p *Program) dirty() []any {
+// buffersToUpload returns the memory that the CPU may have changed since the last run.
+func (p *Program) buffersToUpload() []any {
 	n := p.net
 	var fresh []any
 	for _, x := range n.inputs {
-		if !slices.Contains(n.taken, x) {
+		if !slices.Contains(n.copiedInputs, x) {
 			fresh = append(fresh, x.Value().Data())
 		}
 	}
-	n.taken = nil
+	n.copiedInputs = nil
 	if n.clock != nil {
-		fresh = append(fresh, n.clock.forDevice())
+		fresh = append(fresh, n.clock.deviceRandomKey())
 	}
 	return fresh
 }
@@ -125,7 +125,7 @@ type sum struct{ y *tensor.Dense }
 
 func (s *sum) launch(d Recorder, in *inputs) gorgonia.Value {
 	y := s.y.Data().([]float32)
-	d.Launch("add", each(len(y)), y, in.at(0, len(y)), in.at(1, len(y)), len(y))
+	d.Launch("add", elementGrid(len(y)), y, in.at(0, len(y)), in.at(1, len(y)), len(y))
 	return s.y
 }
 
@@ -166,7 +166,7 @@ func (in *inputs) labels(i, n int) []int32 {
 	return labels
 }
 
-// number returns the first element of x as a value. Kernels write a loss there.
-func number(x []float32) gorgonia.Value {
+// scalarValue returns the first element of x as a value. Kernels write a loss there.
+func scalarValue(x []float32) gorgonia.Value {
 	return tensor.New(tensor.WithShape(1), tensor.WithBacking(x[:1]))
 }

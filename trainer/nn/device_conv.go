@@ -17,7 +17,7 @@ func (w *window) launchArgs() []any {
 // eachPart calls f for consecutive images [lo, hi), with memory for their columns. If the fine images already are the
 // columns, it passes them.
 func (w *window) eachPart(fine []float32, space *Workspace, f func(lo, hi int, columns []float32)) {
-	if w.direct() {
+	if w.isPlainProduct() {
 		f(0, w.batch, fine)
 		return
 	}
@@ -29,51 +29,51 @@ func (w *window) eachPart(fine []float32, space *Workspace, f func(lo, hi int, c
 	}
 }
 
-// unfoldOn makes the columns of images from lo on.
-func (w *window) unfoldOn(d Recorder, columns, fine []float32, lo int) {
-	if !w.direct() {
-		d.Launch("unfold", each(len(columns)), append([]any{columns, fine, lo, len(columns)}, w.launchArgs()...)...)
+// unfoldOnDevice makes the columns of images from lo on.
+func (w *window) unfoldOnDevice(d Recorder, columns, fine []float32, lo int) {
+	if !w.isPlainProduct() {
+		d.Launch("unfold", elementGrid(len(columns)), append([]any{columns, fine, lo, len(columns)}, w.launchArgs()...)...)
 	}
 }
 
-// columnsOf and coarseOf are matrices with a row for each coarse pixel. coarseOf serves for weights, too: their rows
+// columnMatrices and coarseMatrices are matrices with a row for each coarse pixel. coarseMatrices serves for weights, too: their rows
 // are as long.
-func (w *window) columnsOf(x []float32) matrices { return matrices{x: x, row: w.taps()} }
-func (w *window) coarseOf(x []float32, lo int) matrices {
+func (w *window) columnMatrices(x []float32) matrices { return matrices{x: x, row: w.taps()} }
+func (w *window) coarseMatrices(x []float32, lo int) matrices {
 	return matrices{x: x, at: lo * w.coarseLen(), row: w.coarseC}
 }
 
-// downOn is down on a device.
-func (w *window) downOn(d Recorder, coarse, fine, weights []float32, space *Workspace) {
+// convolveOnDevice is down on a device.
+func (w *window) convolveOnDevice(d Recorder, coarse, fine, weights []float32, space *Workspace) {
 	w.eachPart(fine, space, func(lo, hi int, columns []float32) {
-		w.unfoldOn(d, columns, fine, lo)
-		p := product{m: (hi - lo) * w.coarsePixels(), n: w.coarseC, k: w.taps(), alpha: 1, a: w.columnsOf(columns), b: w.coarseOf(weights, 0), c: w.coarseOf(coarse, lo)}
+		w.unfoldOnDevice(d, columns, fine, lo)
+		p := product{m: (hi - lo) * w.coarsePixels(), n: w.coarseC, k: w.taps(), alpha: 1, a: w.columnMatrices(columns), b: w.coarseMatrices(weights, 0), c: w.coarseMatrices(coarse, lo)}
 		p.launch(d)
 	})
 }
 
-// upOn is up on a device.
-func (w *window) upOn(d Recorder, fine, coarse, weights []float32, space *Workspace) {
+// convolveTransposedOnDevice is up on a device.
+func (w *window) convolveTransposedOnDevice(d Recorder, fine, coarse, weights []float32, space *Workspace) {
 	w.eachPart(fine, space, func(lo, hi int, columns []float32) {
-		p := product{tb: true, m: (hi - lo) * w.coarsePixels(), n: w.taps(), k: w.coarseC, alpha: 1, a: w.coarseOf(coarse, lo), b: w.coarseOf(weights, 0), c: w.columnsOf(columns)}
+		p := product{tb: true, m: (hi - lo) * w.coarsePixels(), n: w.taps(), k: w.coarseC, alpha: 1, a: w.coarseMatrices(coarse, lo), b: w.coarseMatrices(weights, 0), c: w.columnMatrices(columns)}
 		p.launch(d)
-		if n := (hi - lo) * w.fineLen(); !w.direct() {
-			d.Launch("fold", each(n), append([]any{fine, columns, lo, n}, w.launchArgs()...)...)
+		if n := (hi - lo) * w.fineLen(); !w.isPlainProduct() {
+			d.Launch("fold", elementGrid(n), append([]any{fine, columns, lo, n}, w.launchArgs()...)...)
 		}
 	})
 }
 
-// wgradOn is wgrad on a device. It sums the pixels of a few images at a time, and then adds these partial sums.
-func (w *window) wgradOn(d Recorder, dw, fine, coarse []float32, space *Workspace) {
+// weightGradOnDevice is wgrad on a device. It sums the pixels of a few images at a time, and then adds these partial sums.
+func (w *window) weightGradOnDevice(d Recorder, dw, fine, coarse []float32, space *Workspace) {
 	images := min(max(1, w.batch*len(dw)/partialWeights), w.batch) // of a part
 	partial, parts := space.floats("conv.dw", (w.batch/images+1)*len(dw)), 0
 	w.eachPart(fine, space, func(lo, hi int, columns []float32) {
-		w.unfoldOn(d, columns, fine, lo)
+		w.unfoldOnDevice(d, columns, fine, lo)
 		sum := func(from, images, n int) { // n sums, each over the given number of images
 			if n == 0 {
 				return
 			}
-			a, b := w.columnsOf(columns), w.coarseOf(coarse, from)
+			a, b := w.columnMatrices(columns), w.coarseMatrices(coarse, from)
 			pixels := images * w.coarsePixels()
 			a.at = (from - lo) * w.coarsePixels() * w.taps()
 			a.outer = pixels * w.taps()
@@ -102,9 +102,9 @@ func (c *conv) launch(d Recorder, in *inputs) gorgonia.Value {
 		b = in.at(2, c.result[3])
 	}
 	if c.transposed {
-		c.upOn(d, y, x, w, c.net.space)
+		c.convolveTransposedOnDevice(d, y, x, w, c.net.space)
 	} else {
-		c.downOn(d, y, x, w, c.net.space)
+		c.convolveOnDevice(d, y, x, w, c.net.space)
 	}
 	if c.bias || c.act.kind != identity {
 		c.act.launch(d, y, y, b)
@@ -125,46 +125,46 @@ func (g *convGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 		c.act.launchGrad(d, dz, dy, y)
 	}
 	if g.db != nil {
-		space.columnSums(d, data(g.db), dz, 0, ny/c.result[3], 0, 1)
+		space.columnSums(d, elementsOrNil(g.db), dz, 0, ny/c.result[3], 0, 1)
 	}
-	dx, dw := data(g.dx), data(g.dw)
+	dx, dw := elementsOrNil(g.dx), elementsOrNil(g.dw)
 	switch {
 	case dw == nil:
 	case c.transposed:
-		c.wgradOn(d, dw, dz, x, space)
+		c.weightGradOnDevice(d, dw, dz, x, space)
 	default:
-		c.wgradOn(d, dw, x, dz, space)
+		c.weightGradOnDevice(d, dw, x, dz, space)
 	}
 	switch {
 	case dx == nil:
 	case c.transposed:
-		c.downOn(d, dx, dz, w, space)
+		c.convolveOnDevice(d, dx, dz, w, space)
 	default:
-		c.upOn(d, dx, dz, w, space)
+		c.convolveTransposedOnDevice(d, dx, dz, w, space)
 	}
-	return firstOf(g.results)
+	return firstWantedGradient(g.results)
 }
 
 func (u *upsample) launch(d Recorder, in *inputs) gorgonia.Value {
 	n := u.batch * u.height * u.width * u.channels
-	d.Launch("enlarge", each(4*n), u.y.Data(), in.at(0, n), u.height, u.width, u.channels, 4*n)
+	d.Launch("enlarge", elementGrid(4*n), u.y.Data(), in.at(0, n), u.height, u.width, u.channels, 4*n)
 	return u.y
 }
 
 func (g *upsampleGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	u, n := g.fwd, g.dx.Shape().TotalSize()
-	d.Launch("enlarge_dx", each(n), g.dx.Data(), in.at(0, 4*n), u.height, u.width, u.channels, n)
+	d.Launch("enlarge_dx", elementGrid(n), g.dx.Data(), in.at(0, 4*n), u.height, u.width, u.channels, n)
 	return g.dx
 }
 
 // launch sets y to the activation of x + b, where b is nil or a row. y may be x.
 func (a Activation) launch(d Recorder, y, x, b []float32) {
-	d.Launch("activate", each(len(y)), y, x, b, max(len(b), 1), int(a.kind), a.negative, len(y))
+	d.Launch("activate", elementGrid(len(y)), y, x, b, max(len(b), 1), int(a.kind), a.negative, len(y))
 }
 
 // launchGrad is grad on a device.
 func (a Activation) launchGrad(d Recorder, dz, dy, y []float32) {
-	d.Launch("activate_dx", each(len(y)), dz, dy, y, int(a.kind), a.negative, len(y))
+	d.Launch("activate_dx", elementGrid(len(y)), dz, dy, y, int(a.kind), a.negative, len(y))
 }
 
 func (a *activate) launch(d Recorder, in *inputs) gorgonia.Value {
@@ -181,13 +181,13 @@ func (g *activateGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 
 func (o *constant) launch(d Recorder, in *inputs) gorgonia.Value {
 	n := o.batch * o.image
-	d.Launch("repeat", each(n), o.y.Data(), in.at(0, o.image), o.image, n)
+	d.Launch("repeat", elementGrid(n), o.y.Data(), in.at(0, o.image), o.image, n)
 	return o.y
 }
 
 func (g *constantGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	o := g.fwd
-	d.Launch("batch_sum", each(o.image), g.dw.Data(), in.at(0, o.batch*o.image), o.batch, o.image)
+	d.Launch("batch_sum", elementGrid(o.image), g.dw.Data(), in.at(0, o.batch*o.image), o.batch, o.image)
 	return g.dw
 }
 
@@ -199,18 +199,18 @@ func (o *noise) launch(d Recorder, in *inputs) gorgonia.Value {
 	x, strength, bias := o.operands(in)
 	var clock []int32
 	if o.net.clock != nil {
-		clock = o.net.clock.forDevice()
+		clock = o.net.clock.deviceRandomKey()
 	}
-	d.Launch("draw_noise", each(o.rows), o.epsilon, clock, mix(hashString(o.name)+golden), o.pixels, o.rows)
-	d.Launch("noise", each(n), o.y.Data(), x, o.epsilon, strength, bias, c, int(o.act.kind), o.act.negative, n)
+	d.Launch("draw_noise", elementGrid(o.rows), o.epsilon, clock, splitMix64(hashString(o.name)+goldenGamma), o.pixels, o.rows)
+	d.Launch("noise", elementGrid(n), o.y.Data(), x, o.epsilon, strength, bias, c, int(o.act.kind), o.act.negative, n)
 	return o.y
 }
 
 func (g *noiseGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	o, dx := g.fwd, g.dx.Data().([]float32)
 	o.act.launchGrad(d, dx, in.at(0, len(dx)), in.at(1, len(dx)))
-	partial := o.net.space.floats("noise.partial", 2*blocks(o.rows)*o.channels)
-	d.Launch("noise_dw", matrixOf(blocks(o.rows), o.channels), partial, dx, o.epsilon, o.rows, o.channels)
-	o.net.space.addPairs(d, data(g.dstrength), data(g.dbias), partial, blocks(o.rows))
+	partial := o.net.space.floats("noise.partial", 2*rowBlockCount(o.rows)*o.channels)
+	d.Launch("noise_dw", matrixGrid(rowBlockCount(o.rows), o.channels), partial, dx, o.epsilon, o.rows, o.channels)
+	o.net.space.addPairs(d, elementsOrNil(g.dstrength), elementsOrNil(g.dbias), partial, rowBlockCount(o.rows))
 	return g.dx
 }

@@ -7,10 +7,10 @@ import (
 	"gorgonia.org/gorgonia"
 )
 
-// norms is what [channelNorm] is for the CPU: it normalises channels on a device, over groups of rows. Each group
+// deviceNorm is what [channelNorm] is for the CPU: it normalises channels on a device, over groups of rows. Each group
 // has its own mean and variance. Its gains are one + scale, and its shifts begin at element shiftFrom of shift. Both are
 // nextGroup elements further for the next group.
-type norms struct {
+type deviceNorm struct {
 	space                *Workspace
 	groups, rows, cols   int
 	mean, rstd           []float32
@@ -20,41 +20,41 @@ type norms struct {
 }
 
 // moments computes mean and rstd of x. It also returns the sums that they are computed from.
-func (n *norms) moments(d Recorder, x []float32) (sums, squares []float32) {
-	all, b := n.groups*n.cols, n.groups*blocks(n.rows)
+func (n *deviceNorm) moments(d Recorder, x []float32) (sums, squares []float32) {
+	all, b := n.groups*n.cols, n.groups*rowBlockCount(n.rows)
 	partial := n.space.floats("norm.partial", 2*b*n.cols)
 	sums, squares = n.space.floats("norm.sums", all), n.space.floats("norm.squares", all)
-	d.Launch("moment_sums", matrixOf(b, n.cols), partial, x, []float32(nil), n.rows, n.cols)
-	n.space.addBlocks(d, sums, partial, blocks(n.rows), n.cols)
-	d.Launch("moment_sums", matrixOf(b, n.cols), partial, x, sums, n.rows, n.cols)
-	n.space.addBlocks(d, squares, partial, blocks(n.rows), n.cols)
-	n.finish(d, sums, squares, n.rows)
+	d.Launch("moment_sums", matrixGrid(b, n.cols), partial, x, []float32(nil), n.rows, n.cols)
+	n.space.addBlocks(d, sums, partial, rowBlockCount(n.rows), n.cols)
+	d.Launch("moment_sums", matrixGrid(b, n.cols), partial, x, sums, n.rows, n.cols)
+	n.space.addBlocks(d, squares, partial, rowBlockCount(n.rows), n.cols)
+	n.finishMoments(d, sums, squares, n.rows)
 	return sums, squares
 }
 
-// finish computes mean and rstd from sums over the given number of rows.
-func (n *norms) finish(d Recorder, sums, squares []float32, rows int) {
+// finishMoments computes mean and rstd from sums over the given number of rows.
+func (n *deviceNorm) finishMoments(d Recorder, sums, squares []float32, rows int) {
 	all := n.groups * n.cols
-	d.Launch("moments", each(all), n.mean, n.rstd, sums, squares, rows, n.epsilon, all)
+	d.Launch("moments", elementGrid(all), n.mean, n.rstd, sums, squares, rows, n.epsilon, all)
 }
 
-func (n *norms) args(x []float32) []any {
+func (n *deviceNorm) launchArgs(x []float32) []any {
 	return []any{x, n.mean, n.rstd, n.scale, n.one, n.shift, n.shiftFrom, n.nextGroup, n.rows, n.cols, n.slope}
 }
 
-func (n *norms) forward(d Recorder, y, x []float32) {
-	d.Launch("normalise", each(len(y)), append(append([]any{y}, n.args(x)...), len(y))...)
+func (n *deviceNorm) forward(d Recorder, y, x []float32) {
+	d.Launch("normalise", elementGrid(len(y)), append(append([]any{y}, n.launchArgs(x)...), len(y))...)
 }
 
 // backward sets dw to the gradients of each group's scale and shift, one beside the other. It sets dx to the gradient of
 // x, unless dx is nil.
-func (n *norms) backward(d Recorder, dx, dw, dy, x []float32) {
-	b := n.groups * blocks(n.rows)
+func (n *deviceNorm) backward(d Recorder, dx, dw, dy, x []float32) {
+	b := n.groups * rowBlockCount(n.rows)
 	partial := n.space.floats("norm.partial", 2*b*n.cols)
-	d.Launch("norm_dw", matrixOf(b, n.cols), append([]any{partial, dy}, n.args(x)...)...)
-	n.space.addBlocks(d, dw, partial, blocks(n.rows), 2*n.cols)
+	d.Launch("norm_dw", matrixGrid(b, n.cols), append([]any{partial, dy}, n.launchArgs(x)...)...)
+	n.space.addBlocks(d, dw, partial, rowBlockCount(n.rows), 2*n.cols)
 	if dx != nil {
-		d.Launch("norm_dx", each(len(dx)), append(append([]any{dx, dy, dw}, n.args(x)...), len(dx))...)
+		d.Launch("norm_dx", elementGrid(len(dx)), append(append([]any{dx, dy, dw}, n.launchArgs(x)...), len(dx))...)
 	}
 }
 
@@ -62,22 +62,22 @@ func (n *norms) backward(d Recorder, dx, dw, dy, x []float32) {
 func (w *Workspace) addPairs(d Recorder, a, b, partial []float32, blocks int) {
 	both := w.floats("pairs", 2*len(a))
 	w.addBlocks(d, both, partial, blocks, len(both))
-	d.Launch("split", each(len(a)), a, b, both, len(a))
+	d.Launch("split", elementGrid(len(a)), a, b, both, len(a))
 }
 
 func (b *batchNorm) launch(d Recorder, in *inputs) gorgonia.Value {
 	x, c := in.at(0, b.rows*b.channels), b.channels
-	b.device = &norms{space: b.net.space, groups: 1, rows: b.rows, cols: c, mean: b.norm.mean, rstd: b.norm.rstd,
+	b.device = &deviceNorm{space: b.net.space, groups: 1, rows: b.rows, cols: c, mean: b.norm.mean, rstd: b.norm.rstd,
 		scale: in.at(1, c), shift: in.at(2, c), slope: b.norm.rows.Slope, epsilon: batchNormEpsilon}
 	if b.reuse {
 		return b.y
 	}
-	mean, variance := b.running[0].Data(), b.running[1].Data()
+	mean, variance := b.runningStats[0].Data(), b.runningStats[1].Data()
 	if b.net.clock != nil {
 		sums, squares := b.device.moments(d, x)
-		d.Launch("remember", each(c), mean, variance, sums, squares, b.rows, float32(batchNormMomentum), c)
+		d.Launch("remember", elementGrid(c), mean, variance, sums, squares, b.rows, float32(batchNormMomentum), c)
 	} else {
-		b.device.finish(d, mean, variance, 1)
+		b.device.finishMoments(d, mean, variance, 1)
 	}
 	b.device.forward(d, b.y.Data().([]float32), x)
 	return b.y
@@ -86,8 +86,8 @@ func (b *batchNorm) launch(d Recorder, in *inputs) gorgonia.Value {
 func (g *batchNormGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	b, n := g.fwd, g.fwd.rows*g.fwd.channels
 	both := b.net.space.floats("pairs", 2*b.channels)
-	b.device.backward(d, data(g.dx), both, in.at(0, n), in.at(1, n))
-	d.Launch("split", each(b.channels), g.dgamma.Data(), g.dbeta.Data(), both, b.channels)
+	b.device.backward(d, elementsOrNil(g.dx), both, in.at(0, n), in.at(1, n))
+	d.Launch("split", elementGrid(b.channels), g.dgamma.Data(), g.dbeta.Data(), both, b.channels)
 	return g.returns
 }
 
@@ -95,7 +95,7 @@ func (a *adain) launch(d Recorder, in *inputs) gorgonia.Value {
 	x := in.at(0, a.batch*a.pixels*a.channels)
 	style := in.at(1, 2*a.batch*a.channels)
 	all := a.batch * a.channels
-	a.device = &norms{space: a.net.space, groups: a.batch, rows: a.pixels, cols: a.channels,
+	a.device = &deviceNorm{space: a.net.space, groups: a.batch, rows: a.pixels, cols: a.channels,
 		mean: a.net.space.floats(a.name+".mean", all), rstd: a.net.space.floats(a.name+".rstd", all),
 		scale: style, one: 1, shift: style, shiftFrom: a.channels, nextGroup: 2 * a.channels, slope: a.slope, epsilon: float32(a.epsilon)}
 	if a.reuse {
@@ -108,25 +108,25 @@ func (a *adain) launch(d Recorder, in *inputs) gorgonia.Value {
 
 func (g *adainGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	n := g.dx.Shape().TotalSize()
-	g.fwd.device.backward(d, data(g.dx), data(g.dstyle), in.at(0, n), in.at(1, n))
+	g.fwd.device.backward(d, elementsOrNil(g.dx), elementsOrNil(g.dstyle), in.at(0, n), in.at(1, n))
 	return g.dx
 }
 
 func (p *pixelNorm) launch(d Recorder, in *inputs) gorgonia.Value {
-	d.Launch("pixel_norm", groups(p.rows), p.y.Data(), in.at(0, p.rows*p.cols), p.cols, float32(pixelNormEpsilon))
+	d.Launch("pixel_norm", groupPerRowGrid(p.rows), p.y.Data(), in.at(0, p.rows*p.cols), p.cols, float32(pixelNormEpsilon))
 	return p.y
 }
 
 func (g *pixelNormGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	p, n := g.fwd, g.fwd.rows*g.fwd.cols
-	d.Launch("pixel_norm_dx", groups(p.rows), g.dx.Data(), in.at(0, n), in.at(1, n), in.at(2, n), p.cols, float32(pixelNormEpsilon))
+	d.Launch("pixel_norm_dx", groupPerRowGrid(p.rows), g.dx.Data(), in.at(0, n), in.at(1, n), in.at(2, n), p.cols, float32(pixelNormEpsilon))
 	return g.dx
 }
 
 func (b *binaryCrossEntropy) launch(d Recorder, in *inputs) gorgonia.Value {
 	loss := b.net.space.floats(b.name+".loss", 1)
-	d.Launch("binary_cross_entropy", groups(1), loss, in.at(0, b.size), in.at(1, b.size), b.size)
-	return number(loss)
+	d.Launch("binary_cross_entropy", groupPerRowGrid(1), loss, in.at(0, b.size), in.at(1, b.size), b.size)
+	return scalarValue(loss)
 }
 
 func (g *binaryCrossEntropyGrad) launch(d Recorder, in *inputs) gorgonia.Value {
@@ -135,6 +135,6 @@ func (g *binaryCrossEntropyGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	if err != nil {
 		in.err = errors.Join(in.err, fmt.Errorf("input 2: %w", err))
 	}
-	d.Launch("binary_cross_entropy_dx", each(b.size), g.dx.Data(), in.at(0, b.size), in.at(1, b.size), grad, b.size)
+	d.Launch("binary_cross_entropy_dx", elementGrid(b.size), g.dx.Data(), in.at(0, b.size), in.at(1, b.size), grad, b.size)
 	return g.dx
 }

@@ -24,16 +24,16 @@ const tile = 64
 
 // launch launches the product.
 func (p *product) launch(d Recorder) {
-	grid := Grid{X: (p.m + tile - 1) / tile, Y: (p.n + tile - 1) / tile, Z: max(p.outer, 1) * max(p.inner, 1), Members: members}
-	args := []any{flag(p.ta), flag(p.tb), p.m, p.n, p.k, max(p.inner, 1), p.alpha, p.beta}
+	grid := Grid{X: (p.m + tile - 1) / tile, Y: (p.n + tile - 1) / tile, Z: max(p.outer, 1) * max(p.inner, 1), Members: groupSize}
+	args := []any{boolToInt(p.ta), boolToInt(p.tb), p.m, p.n, p.k, max(p.inner, 1), p.alpha, p.beta}
 	for _, x := range []matrices{p.a, p.b, p.c} {
 		args = append(args, x.x, x.at, x.row, x.outer, x.inner)
 	}
 	d.Launch("product", grid, args...)
 }
 
-// flag returns a truth value as kernels take it.
-func flag(b bool) int {
+// boolToInt returns a truth value as kernels take it.
+func boolToInt(b bool) int {
 	if b {
 		return 1
 	}

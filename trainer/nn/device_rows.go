@@ -11,27 +11,27 @@ import (
 // only over the rows whose number is a multiple of every.
 func (w *Workspace) columnSums(d Recorder, sums, x []float32, at, rows, first, every int) {
 	cols := len(sums)
-	partial := w.floats("columns.partial", blocks(rows)*cols)
-	d.Launch("column_sums", matrixOf(blocks(rows), cols), partial, x, at, rows, cols, first, every)
-	w.addBlocks(d, sums, partial, blocks(rows), cols)
+	partial := w.floats("columns.partial", rowBlockCount(rows)*cols)
+	d.Launch("column_sums", matrixGrid(rowBlockCount(rows), cols), partial, x, at, rows, cols, first, every)
+	w.addBlocks(d, sums, partial, rowBlockCount(rows), cols)
 }
 
 // addBlocks sets y, rows of cols, to the sums of partial, which has n blocks for each row. If a single row has many
 // blocks, they are first summed in groups, so that more members compute.
 func (w *Workspace) addBlocks(d Recorder, y, partial []float32, n, cols int) {
 	if len(y) == cols && n > rowBlock {
-		fewer := w.floats("blocks.partial", blocks(n)*cols)
-		d.Launch("column_sums", matrixOf(blocks(n), cols), fewer, partial, 0, n, cols, 0, 1)
-		partial, n = fewer, blocks(n)
+		fewer := w.floats("blocks.partial", rowBlockCount(n)*cols)
+		d.Launch("column_sums", matrixGrid(rowBlockCount(n), cols), fewer, partial, 0, n, cols, 0, 1)
+		partial, n = fewer, rowBlockCount(n)
 	}
-	d.Launch("add_blocks", each(len(y)), y, partial, n, cols, len(y))
+	d.Launch("add_blocks", elementGrid(len(y)), y, partial, n, cols, len(y))
 }
 
 func (l *layerNorm) launch(d Recorder, in *inputs) gorgonia.Value {
 	x := in.at(0, l.rows*l.cols)
 	gamma := in.at(1, l.cols)
 	beta := in.at(2, l.cols)
-	d.Launch("layer_norm", groups(l.rows), l.y.Data(), x, gamma, beta, l.mean, l.rstd, l.cols, float32(layerNormEpsilon))
+	d.Launch("layer_norm", groupPerRowGrid(l.rows), l.y.Data(), x, gamma, beta, l.mean, l.rstd, l.cols, float32(layerNormEpsilon))
 	return l.y
 }
 
@@ -40,14 +40,14 @@ func (g *layerNormGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	dy := in.at(0, l.rows*l.cols)
 	x := in.at(1, l.rows*l.cols)
 	gamma := in.at(2, l.cols)
-	d.Launch("layer_norm_dx", groups(l.rows), dx, dy, x, gamma, l.mean, l.rstd, l.cols)
-	for i, c := range l.carried {
+	d.Launch("layer_norm_dx", groupPerRowGrid(l.rows), dx, dy, x, gamma, l.mean, l.rstd, l.cols)
+	for i, c := range l.residualGrads {
 		rows := l.rows / c.every
-		d.Launch("add_rows", matrixOf(rows, l.cols), dx, in.at(4+i, rows*l.cols), c.every, l.cols)
+		d.Launch("add_rows", matrixGrid(rows, l.cols), dx, in.at(4+i, rows*l.cols), c.every, l.cols)
 	}
-	n := blocks(l.rows)
+	n := rowBlockCount(l.rows)
 	dgamma, dbeta := l.net.space.floats("layernorm.dgamma", n*l.cols), l.net.space.floats("layernorm.dbeta", n*l.cols)
-	d.Launch("layer_norm_dw", matrixOf(n, l.cols), dgamma, dbeta, dy, x, l.mean, l.rstd, l.rows, l.cols)
+	d.Launch("layer_norm_dw", matrixGrid(n, l.cols), dgamma, dbeta, dy, x, l.mean, l.rstd, l.rows, l.cols)
 	l.net.space.addBlocks(d, g.dgamma.Data().([]float32), dgamma, n, l.cols)
 	l.net.space.addBlocks(d, g.dbeta.Data().([]float32), dbeta, n, l.cols)
 	return g.dx
@@ -66,15 +66,15 @@ func (l *linear) launch(d Recorder, in *inputs) gorgonia.Value {
 			a: matrices{x: x, row: c.every * l.in}, b: matrices{x: w, at: c.from, row: l.out}, c: matrices{x: l.z, at: c.from, row: c.every * l.out}}
 		p.launch(d)
 	}
-	first, every := l.classOnly()
-	args := append([]any{l.y.Data(), l.z, b, l.out, first, every, flag(l.gelu)}, l.mask.launchArgs()...)
-	d.Launch("linear_rest", matrixOf(l.rows, l.out), append(args, residual, l.every)...)
+	first, every := l.classOnlyColumns()
+	args := append([]any{l.y.Data(), l.z, b, l.out, first, every, boolToInt(l.gelu)}, l.mask.launchArgs()...)
+	d.Launch("linear_rest", matrixGrid(l.rows, l.out), append(args, residual, l.every)...)
 	return l.y
 }
 
-// classOnly returns which columns are computed for class tokens only: the columns before first are computed only in rows
+// classOnlyColumns returns which columns are computed for class tokens only: the columns before first are computed only in rows
 // whose number is a multiple of every.
-func (l *linear) classOnly() (first, every int) {
+func (l *linear) classOnlyColumns() (first, every int) {
 	return l.parts[0].from, l.parts[len(l.parts)-1].every
 }
 
@@ -86,9 +86,9 @@ func (g *linearGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	dz := dy
 	if l.gelu || l.mask != nil {
 		dz = l.net.space.floats("linear.dz", l.rows*l.out)
-		d.Launch("linear_dz", matrixOf(l.rows, l.out), append([]any{dz, dy, l.z, l.out, flag(l.gelu)}, l.mask.launchArgs()...)...)
+		d.Launch("linear_dz", matrixGrid(l.rows, l.out), append([]any{dz, dy, l.z, l.out, boolToInt(l.gelu)}, l.mask.launchArgs()...)...)
 	}
-	first, every := l.classOnly()
+	first, every := l.classOnlyColumns()
 	l.net.space.columnSums(d, g.db.Data().([]float32), dz, 0, l.rows, first, every)
 	dw, dx := g.dw.Data().([]float32), g.dx.Data().([]float32)
 	for i, c := range l.parts {
@@ -105,19 +105,19 @@ func (g *linearGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 }
 
 func (o *dropout) launch(d Recorder, in *inputs) gorgonia.Value {
-	d.Launch("drop_out", matrixOf(o.rows, o.cols), append([]any{o.y.Data(), in.at(0, o.rows*o.cols), o.cols}, o.mask.launchArgs()...)...)
+	d.Launch("drop_out", matrixGrid(o.rows, o.cols), append([]any{o.y.Data(), in.at(0, o.rows*o.cols), o.cols}, o.mask.launchArgs()...)...)
 	return o.y
 }
 
 func (c *classToken) launch(d Recorder, in *inputs) gorgonia.Value {
-	d.Launch("copy_rows", matrixOf(c.batch, c.dim), c.y.Data(), in.at(0, c.batch*c.tokens*c.dim), 1, c.tokens, c.dim)
+	d.Launch("copy_rows", matrixGrid(c.batch, c.dim), c.y.Data(), in.at(0, c.batch*c.tokens*c.dim), 1, c.tokens, c.dim)
 	return c.y
 }
 
 func (g *classTokenGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	c, n := g.fwd, g.dx.Shape().TotalSize()
-	d.Launch("fill", each(n), g.dx.Data(), float32(0), n)
-	d.Launch("copy_rows", matrixOf(c.batch, c.dim), g.dx.Data(), in.at(0, c.batch*c.dim), c.tokens, 1, c.dim)
+	d.Launch("fill", elementGrid(n), g.dx.Data(), float32(0), n)
+	d.Launch("copy_rows", matrixGrid(c.batch, c.dim), g.dx.Data(), in.at(0, c.batch*c.dim), c.tokens, 1, c.dim)
 	return g.dx
 }
 
@@ -127,10 +127,10 @@ func (p *patchEmbed) launch(d Recorder, in *inputs) gorgonia.Value {
 	class := in.at(3, p.dim)
 	position := in.at(4, p.tokens*p.dim)
 	rows, y := p.batch*p.tokens, p.y.Data().([]float32)
-	d.Launch("cut", matrixOf(rows, p.pixels), p.patches, images, p.tokens, p.channels, p.height, p.width, p.patch)
+	d.Launch("cut", matrixGrid(rows, p.pixels), p.patches, images, p.tokens, p.channels, p.height, p.width, p.patch)
 	embedded := product{m: rows, n: p.dim, k: p.pixels, alpha: 1, a: matrices{x: p.patches, row: p.pixels}, b: matrices{x: w, row: p.dim}, c: matrices{x: y, row: p.dim}}
 	embedded.launch(d)
-	d.Launch("embed", matrixOf(rows, p.dim), y, b, class, position, p.tokens, p.dim)
+	d.Launch("embed", matrixGrid(rows, p.dim), y, b, class, position, p.tokens, p.dim)
 	return p.y
 }
 
@@ -140,8 +140,8 @@ func (g *patchEmbedGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	dy := in.at(0, rows*p.dim)
 	dw := product{ta: true, m: p.pixels, n: p.dim, k: rows, alpha: 1, a: matrices{x: p.patches, row: p.pixels}, b: matrices{x: dy, row: p.dim}, c: matrices{x: g.dw.Data().([]float32), row: p.dim}}
 	dw.launch(d)
-	d.Launch("batch_sum", each(len(dposition)), dposition, dy, p.batch, len(dposition))
-	d.Launch("copy", each(p.dim), g.dclass.Data(), dposition, p.dim)
+	d.Launch("batch_sum", elementGrid(len(dposition)), dposition, dy, p.batch, len(dposition))
+	d.Launch("copy", elementGrid(p.dim), g.dclass.Data(), dposition, p.dim)
 	p.net.space.columnSums(d, g.db.Data().([]float32), dposition, p.dim, p.tokens-1, 0, 1)
 	return g.dw
 }
@@ -151,8 +151,8 @@ func (c *crossEntropy) deviceLoss() []float32 { return c.net.space.floats(c.name
 
 func (c *crossEntropy) launch(d Recorder, in *inputs) gorgonia.Value {
 	loss := c.deviceLoss()
-	d.Launch("cross_entropy", groups(1), loss, in.at(0, c.rows*c.classes), in.labels(1, c.rows), c.rows, c.classes)
-	return number(loss)
+	d.Launch("cross_entropy", groupPerRowGrid(1), loss, in.at(0, c.rows*c.classes), in.labels(1, c.rows), c.rows, c.classes)
+	return scalarValue(loss)
 }
 
 func (g *crossEntropyGrad) launch(d Recorder, in *inputs) gorgonia.Value {
@@ -161,6 +161,6 @@ func (g *crossEntropyGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	if err != nil {
 		in.err = errors.Join(in.err, fmt.Errorf("input 2: %w", err))
 	}
-	d.Launch("cross_entropy_dx", groups(c.rows), g.dx.Data(), in.at(0, c.rows*c.classes), in.labels(1, c.rows), c.deviceLoss(), grad, c.classes)
+	d.Launch("cross_entropy_dx", groupPerRowGrid(c.rows), g.dx.Data(), in.at(0, c.rows*c.classes), in.labels(1, c.rows), c.deviceLoss(), grad, c.classes)
 	return g.dx
 }

@@ -8,8 +8,8 @@ import (
 
 // What happens to weights and gradients between the runs of a net, on a device.
 
-// work is the key of a recording: what is done, and for which weights or optimiser.
-type work struct {
+// recordingKey is the key of a recording: what is done, and for which weights or optimiser.
+type recordingKey struct {
 	what string
 	of   any
 }
@@ -17,18 +17,18 @@ type work struct {
 // accumulateOn adds the gradient to the sum, or starts the sum with it.
 func (t *Trainable) accumulateOn(d Device, grad []float32, start bool) {
 	if start {
-		d.Launch("copy", each(len(grad)), t.sum, grad, len(grad))
+		d.Launch("copy", elementGrid(len(grad)), t.sum, grad, len(grad))
 		return
 	}
-	d.Launch("add", each(len(grad)), t.sum, t.sum, grad, len(grad))
+	d.Launch("add", elementGrid(len(grad)), t.sum, t.sum, grad, len(grad))
 }
 
-// finiteOn is [FiniteGradients].
-func finiteOn(d Device, weights []*Trainable) (bool, error) {
+// areGradientsFiniteOn is [FiniteGradients].
+func areGradientsFiniteOn(d Device, weights []*Trainable) (bool, error) {
 	bad := weights[0].net.space.floats("gradients.bad", 1)
-	err := d.Run(work{"finite", weights[0]}, func() error {
-		d.Launch("fill", each(1), bad, float32(0), 1)
-		return findBad(d, bad, weights)
+	err := d.Run(recordingKey{"finite", weights[0]}, func() error {
+		d.Launch("fill", elementGrid(1), bad, float32(0), 1)
+		return flagNonFiniteGradients(d, bad, weights)
 	})
 	if err == nil {
 		err = d.Download(bad)
@@ -36,14 +36,14 @@ func finiteOn(d Device, weights []*Trainable) (bool, error) {
 	return bad[0] == 0, err
 }
 
-// findBad sets bad to 1 if a gradient is not finite.
-func findBad(d Recorder, bad []float32, weights []*Trainable) error {
+// flagNonFiniteGradients sets bad to 1 if a gradient is not finite.
+func flagNonFiniteGradients(d Recorder, bad []float32, weights []*Trainable) error {
 	for _, w := range weights {
 		g, err := w.Grad()
 		if err != nil {
 			return err
 		}
-		d.Launch("find_bad", each(len(g)), bad, g, len(g))
+		d.Launch("find_bad", elementGrid(len(g)), bad, g, len(g))
 	}
 	return nil
 }
@@ -51,23 +51,23 @@ func findBad(d Recorder, bad []float32, weights []*Trainable) error {
 // updater is an optimiser that devices compute.
 type updater interface {
 	Optimizer
-	// next begins a step, and returns the numbers that change from step to step. They are always in the same memory, because
+	// beginStep begins a step, and returns the numbers that change from step to step. They are always in the same memory, because
 	// launches are replayed.
-	next(weights []*Trainable) ([]float32, error)
+	beginStep(weights []*Trainable) ([]float32, error)
 	// launch updates the i-th weight, unless bad[0] is not 0. bad may be nil.
 	launch(d Recorder, i int, w, grad, bad []float32)
 }
 
 // stepOn is the optimiser's Step.
 func stepOn(d Device, o updater, weights []*Trainable) error {
-	constants, err := o.next(weights)
+	constants, err := o.beginStep(weights)
 	if err == nil {
 		err = d.Upload(constants)
 	}
 	if err != nil {
 		return err
 	}
-	return d.Run(work{"step", o}, func() error { return launchUpdates(d, o, weights, nil) })
+	return d.Run(recordingKey{"step", o}, func() error { return launchUpdates(d, o, weights, nil) })
 }
 
 func launchUpdates(d Recorder, o updater, weights []*Trainable, bad []float32) error {
@@ -97,8 +97,8 @@ func (p *Program) trainOn(d Device, loss *Tensor, weights []*Trainable, o Optimi
 	})
 }
 
-func (a *Adam) next(weights []*Trainable) ([]float32, error) {
-	if _, err := a.vectors(weights); err != nil { // makes them
+func (a *Adam) beginStep(weights []*Trainable) ([]float32, error) {
+	if _, err := a.stateVectors(weights); err != nil { // makes them
 		return nil, fmt.Errorf("adam: %w", err)
 	}
 	a.step++
@@ -111,11 +111,11 @@ func (a *Adam) next(weights []*Trainable) ([]float32, error) {
 }
 
 func (a *Adam) launch(d Recorder, i int, w, g, bad []float32) {
-	d.Launch("adam", each(len(w)), w, a.m[i], a.v[i], g, a.constants, bad, len(w))
+	d.Launch("adam", elementGrid(len(w)), w, a.m[i], a.v[i], g, a.constants, bad, len(w))
 }
 
-func (s *SGD) next(weights []*Trainable) ([]float32, error) {
-	if _, err := s.vectors(weights); err != nil {
+func (s *SGD) beginStep(weights []*Trainable) ([]float32, error) {
+	if _, err := s.stateVectors(weights); err != nil {
 		return nil, fmt.Errorf("sgd: %w", err)
 	}
 	if s.constants == nil {
@@ -126,5 +126,5 @@ func (s *SGD) next(weights []*Trainable) ([]float32, error) {
 }
 
 func (s *SGD) launch(d Recorder, i int, w, g, bad []float32) {
-	d.Launch("sgd", each(len(w)), w, s.u[i], g, s.constants, bad, len(w))
+	d.Launch("sgd", elementGrid(len(w)), w, s.u[i], g, s.constants, bad, len(w))
 }

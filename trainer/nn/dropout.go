@@ -13,11 +13,11 @@ func (n *Net) DropOut(x *Tensor, name string, p float64) *Tensor {
 		return nil
 	}
 	label := "dropout " + name
-	rows, cols, err := matrix(x.node)
+	rows, cols, err := matrixShape(x.node)
 	if err != nil {
 		return n.fail(label, err)
 	}
-	op := &dropout{base: n.newBase(label, tensor.Shape{rows, cols}, x.node), net: n, name: name, rows: rows, cols: cols}
+	op := &dropout{baseOp: n.newBaseOp(label, tensor.Shape{rows, cols}, x.node), net: n, name: name, rows: rows, cols: cols}
 	if op.mask, err = n.newMask(op.id, p); err != nil {
 		return n.fail(label, err)
 	}
@@ -30,7 +30,7 @@ func (n *Net) DropOut(x *Tensor, name string, p float64) *Tensor {
 
 // dropout is both passes: the backward pass applies the same mask to the gradient.
 type dropout struct {
-	base
+	baseOp
 	net        *Net
 	name       string
 	rows, cols int
@@ -48,17 +48,17 @@ func (d *dropout) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	y := d.y.Data().([]float32)
 	eachBlock(d.rows, func(_, lo, hi int) {
 		for r := lo; r < hi; r++ {
-			d.mask.row(y[r*d.cols:(r+1)*d.cols], x[r*d.cols:(r+1)*d.cols], r)
+			d.mask.applyToRow(y[r*d.cols:(r+1)*d.cols], x[r*d.cols:(r+1)*d.cols], r)
 		}
 	})
 	return d.y, nil
 }
 
 // DiffWRT says that dropout is differentiable.
-func (d *dropout) DiffWRT(n int) []bool { return all(n) }
+func (d *dropout) DiffWRT(n int) []bool { return allTrue(n) }
 
 // SymDiff adds an operation that applies the same mask to the gradient.
 func (d *dropout) SymDiff(_ gorgonia.Nodes, _, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	op := &dropout{net: d.net, name: d.name + ".dx", rows: d.rows, cols: d.cols, mask: d.mask, y: d.net.space.tensor(d.name+".dx", d.rows, d.cols)}
-	return d.net.backward(op, &op.base, d.label, []gradient{{"dx", op.y}}, grad)
+	return d.net.addBackwardOp(op, &op.baseOp, d.label, []gradient{{"dx", op.y}}, grad)
 }

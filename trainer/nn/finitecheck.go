@@ -15,10 +15,10 @@ import (
 // step: one pass over the gradients of the weights. A NaN or an infinity anywhere in a net shows in the loss or in them.
 func FiniteGradients(weights []*Trainable) (bool, error) {
 	if d := deviceOf(weights); d != nil {
-		return finiteOn(d, weights)
+		return areGradientsFiniteOn(d, weights)
 	}
 	for _, w := range weights {
-		if g := w.deferred(); g != nil && g.pending.surelyFinite() {
+		if g := w.deferredGradOp(); g != nil && g.pendingFactors.isProductKnownFinite() {
 			continue
 		}
 		g, err := w.Grad()
@@ -38,10 +38,10 @@ func FiniteGradients(weights []*Trainable) (bool, error) {
 func (p *Program) NonFinite() string {
 	n := p.net
 	for _, w := range n.weights {
-		w.store()
+		w.computeDeferredGrad()
 		_ = n.download(w.Data()) // it is too late for another error
 		if !Finite(w.Data()) {
-			return "weight " + w.Name() + " " + describe(w.Data())
+			return "weight " + w.Name() + " " + describeNonFinite(w.Data())
 		}
 	}
 	// Inputs come first. An operation is made after the operations that compute its inputs. So the inputs of the first bad
@@ -68,14 +68,14 @@ func (p *Program) NonFinite() string {
 	slices.SortFunc(results, func(a, b result) int { return cmp.Compare(a.made, b.made) })
 	for _, r := range results {
 		if !Finite(r.data) {
-			return r.label + " " + describe(r.data)
+			return r.label + " " + describeNonFinite(r.data)
 		}
 	}
 	return ""
 }
 
 // origin describes an operation's result for a message, and says when the operation was made, as a number.
-func (b *base) origin() (label string, made uint64) {
+func (b *baseOp) origin() (label string, made uint64) {
 	if of, backward := strings.CutSuffix(b.label, " backward"); backward {
 		return "the gradient through " + of, b.id
 	}
@@ -109,8 +109,8 @@ func Finite(x []float32) bool {
 	return !math.IsNaN(sum) && !math.IsInf(sum, 0)
 }
 
-// describe says what is wrong with x: "has 3 NaN and 1 Inf among 640 elements, the first at 12".
-func describe(x []float32) string {
+// describeNonFinite says what is wrong with x: "has 3 NaN and 1 Inf among 640 elements, the first at 12".
+func describeNonFinite(x []float32) string {
 	nan := 0
 	inf := 0
 	first := -1

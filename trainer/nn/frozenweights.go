@@ -21,9 +21,9 @@ func (n *Net) weightOf(frozen bool, name string, init Init, shape ...int) *gorgo
 	return gorgonia.NodeFromAny(n.graph, p.value, gorgonia.WithName(name))
 }
 
-// wanted reports for each input of an operation whether it gets a gradient. Results of
+// needsGradients reports for each input of an operation whether it gets a gradient. Results of
 // other operations and the net's own weights do. Data and frozen weights do not.
-func (n *Net) wanted(inputs ...*gorgonia.Node) []bool {
+func (n *Net) needsGradients(inputs ...*gorgonia.Node) []bool {
 	want := make([]bool, len(inputs))
 	for i, x := range inputs {
 		want[i] = x.Op() != nil || slices.ContainsFunc(n.weights, func(t *Trainable) bool { return t.node == x })

@@ -17,7 +17,7 @@ func (n *Net) LayerNorm(x *Tensor, name string) *Tensor {
 		return nil
 	}
 	label := "layer norm " + name
-	rows, cols, err := matrix(x.node)
+	rows, cols, err := matrixShape(x.node)
 	if err != nil {
 		return n.fail(label, err)
 	}
@@ -25,7 +25,7 @@ func (n *Net) LayerNorm(x *Tensor, name string) *Tensor {
 	if n.err != nil {
 		return nil
 	}
-	op := &layerNorm{base: n.newBase(label, tensor.Shape{rows, cols}, x.node, gamma, beta), net: n, name: name, rows: rows, cols: cols,
+	op := &layerNorm{baseOp: n.newBaseOp(label, tensor.Shape{rows, cols}, x.node, gamma, beta), net: n, name: name, rows: rows, cols: cols,
 		mean: n.space.floats(name+".mean", rows), rstd: n.space.floats(name+".rstd", rows),
 		y: n.space.tensor(name+".out", rows, cols)}
 	y := n.apply(label, op, x.node, gamma, beta)
@@ -41,13 +41,13 @@ type norm struct {
 	op   *layerNorm
 }
 
-// carrier returns a layer normalisation of x that h is computed from, or nil. It can carry
+// findResidualCarrier returns a layer normalisation of x that h is computed from, or nil. It can carry
 // the gradient of a residual x that is added to a function of h. x feeds both the
 // normalisation and the residual, so its gradient is a sum. The backward pass of the
 // normalisation adds the residual's part on the way, where Gorgonia would add whole
 // matrices in a pass of their own. The residual's gradient is known by then, because h is
 // computed from the normalisation.
-func (n *Net) carrier(x, h *gorgonia.Node) *layerNorm {
+func (n *Net) findResidualCarrier(x, h *gorgonia.Node) *layerNorm {
 	for _, candidate := range n.norms {
 		if candidate.x == x && n.dependsOn(h, candidate.y) {
 			return candidate.op
@@ -77,22 +77,22 @@ func (n *Net) dependsOn(y, x *gorgonia.Node) bool {
 	return false
 }
 
-// carried is the gradient of a residual that the backward pass of a normalisation of the
+// residualGrad is the gradient of a residual that the backward pass of a normalisation of the
 // same x adds to its own: row r belongs to row r·every of x.
-type carried struct {
+type residualGrad struct {
 	grad  *gorgonia.Node
 	every int
 }
 
 // layerNorm keeps mean and 1/sqrt(σ²+ε) of each row for the backward pass.
 type layerNorm struct {
-	base
-	net        *Net
-	name       string
-	rows, cols int
-	mean, rstd []float32
-	y          *tensor.Dense
-	carried    []carried // collected while the graph is differentiated
+	baseOp
+	net           *Net
+	name          string
+	rows, cols    int
+	mean, rstd    []float32
+	y             *tensor.Dense
+	residualGrads []residualGrad // collected while the graph is differentiated
 }
 
 // Do normalises row by row.
@@ -115,26 +115,26 @@ func (l *layerNorm) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 }
 
 // DiffWRT says that the normalisation is differentiable with regard to all inputs.
-func (l *layerNorm) DiffWRT(n int) []bool { return all(n) }
+func (l *layerNorm) DiffWRT(n int) []bool { return allTrue(n) }
 
 // SymDiff adds the backward operation and the picks of the weights' gradients.
 func (l *layerNorm) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	n := l.net
 	inputs := gorgonia.Nodes{grad, in[0], in[1], output}
-	for _, c := range l.carried {
+	for _, c := range l.residualGrads {
 		inputs = append(inputs, c.grad)
 	}
 	op := &layerNormGrad{fwd: l,
 		dx:     n.space.tensor(l.name+".dx", l.rows, l.cols),
 		dgamma: n.space.tensor(l.name+".dgamma", l.cols),
 		dbeta:  n.space.tensor(l.name+".dbeta", l.cols)}
-	return n.backward(op, &op.base, l.label, []gradient{{"dx", op.dx}, {"dγ", op.dgamma}, {"dβ", op.dbeta}}, inputs...)
+	return n.addBackwardOp(op, &op.baseOp, l.label, []gradient{{"dx", op.dx}, {"dγ", op.dgamma}, {"dβ", op.dbeta}}, inputs...)
 }
 
 // layerNormGrad computes dx and fills dγ and dβ. Its fourth input is the forward result,
 // which only makes it run after the forward operation. The carried gradients follow.
 type layerNormGrad struct {
-	base
+	baseOp
 	fwd               *layerNorm
 	dx, dgamma, dbeta *tensor.Dense
 }
@@ -147,16 +147,16 @@ func (g *layerNormGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	dy := in.at(0, l.rows*l.cols)
 	x := in.at(1, l.rows*l.cols)
 	gamma := in.at(2, l.cols)
-	residuals := make([][]float32, len(l.carried))
-	for i, c := range l.carried {
+	residuals := make([][]float32, len(l.residualGrads))
+	for i, c := range l.residualGrads {
 		residuals[i] = in.at(4+i, l.rows/c.every*l.cols)
 	}
 	if in.err != nil {
 		return nil, g.errMismatch(in.err)
 	}
 	dx := g.dx.Data().([]float32)
-	partialGamma := l.net.space.floats("layernorm.dgamma", blocks(l.rows)*l.cols)
-	partialBeta := l.net.space.floats("layernorm.dbeta", blocks(l.rows)*l.cols)
+	partialGamma := l.net.space.floats("layernorm.dgamma", rowBlockCount(l.rows)*l.cols)
+	partialBeta := l.net.space.floats("layernorm.dbeta", rowBlockCount(l.rows)*l.cols)
 	eachBlock(l.rows, func(block, lo, hi int) {
 		dgamma := partialGamma[block*l.cols : (block+1)*l.cols]
 		dbeta := partialBeta[block*l.cols : (block+1)*l.cols]
@@ -165,7 +165,7 @@ func (g *layerNormGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		for r := lo; r < hi; r++ {
 			at, end := r*l.cols, (r+1)*l.cols
 			kernel.NormalizeGrad(dx[at:end], x[at:end], dy[at:end], gamma, dgamma, dbeta, l.mean[r], l.rstd[r])
-			for i, c := range l.carried {
+			for i, c := range l.residualGrads {
 				if r%c.every == 0 {
 					kernel.Add(dx[at:end], dx[at:end], residuals[i][r/c.every*l.cols:][:l.cols])
 				}

@@ -56,7 +56,7 @@ func (n *Net) Linear(x *Tensor, name string, out int, options ...LinearOption) *
 		return nil
 	}
 	label := "linear " + name
-	rows, in, err := matrix(x.node)
+	rows, in, err := matrixShape(x.node)
 	if err != nil {
 		return n.fail(label, err)
 	}
@@ -85,7 +85,7 @@ func (n *Net) Linear(x *Tensor, name string, out int, options ...LinearOption) *
 		if s := c.residual.node.Shape(); len(s) != 2 || s[0] != rows*c.every || s[1] != out {
 			return n.fail(label, fmt.Errorf("residual has shape %v, want (%d, %d)", s, rows*c.every, out))
 		}
-		carrier = n.carrier(c.residual.node, x.node)
+		carrier = n.findResidualCarrier(c.residual.node, x.node)
 		if carrier == nil && c.every > 1 {
 			c.residual, c.every = n.ClassToken(c.residual, name+".residual", c.every), 1
 			if n.err != nil {
@@ -95,7 +95,7 @@ func (n *Net) Linear(x *Tensor, name string, out int, options ...LinearOption) *
 		inputs = append(inputs, c.residual.node)
 	}
 
-	op := &linear{base: n.newBase(label, tensor.Shape{rows, out}, inputs...), net: n, name: name, rows: rows, in: in, out: out,
+	op := &linear{baseOp: n.newBaseOp(label, tensor.Shape{rows, out}, inputs...), net: n, name: name, rows: rows, in: in, out: out,
 		gelu: c.gelu, every: c.every, parts: parts, carrier: carrier, y: n.space.tensor(name+".out", rows, out)}
 	if op.mask, err = n.newMask(op.id, c.dropout); err != nil {
 		return n.fail(label, err)
@@ -112,7 +112,7 @@ type columns struct{ from, to, every int }
 
 // linear computes y = mask(gelu(x·W + b)) + residual.
 type linear struct {
-	base
+	baseOp
 	net           *Net
 	name          string
 	rows, in, out int
@@ -145,11 +145,11 @@ func (l *linear) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 			if l.gelu { // with an activation every column is computed
 				kernel.BiasGELU(yr, zr, b)
 			} else {
-				first := l.first(r)
+				first := l.firstColumn(r)
 				kernel.Add(zr[first:], zr[first:], b[first:])
 			}
 			if l.mask != nil {
-				l.mask.row(yr, yr, r)
+				l.mask.applyToRow(yr, yr, r)
 			}
 			if l.every > 0 {
 				kernel.Add(yr, yr, residual[r*l.every*l.out:][:l.out])
@@ -166,8 +166,8 @@ func (l *linear) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return l.y, nil
 }
 
-// first is the first column that is computed in row r.
-func (l *linear) first(r int) int {
+// firstColumn is the first column that is computed in row r.
+func (l *linear) firstColumn(r int) int {
 	if from := l.parts[0].from; from > 0 && r%l.parts[1].every != 0 {
 		return from
 	}
@@ -177,7 +177,7 @@ func (l *linear) first(r int) int {
 // DiffWRT says that the layer is differentiable with regard to all inputs, except for a
 // residual whose gradient the carrier adds.
 func (l *linear) DiffWRT(n int) []bool {
-	d := all(n)
+	d := allTrue(n)
 	if l.carrier != nil {
 		d[3] = false
 	}
@@ -192,13 +192,13 @@ func (l *linear) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgon
 		dx: n.space.tensor(l.name+".dx", l.rows, l.in),
 		dw: n.space.tensor(l.name+".dw", l.in, l.out),
 		db: n.space.tensor(l.name+".db", l.out)}
-	grads, err := n.backward(op, &op.base, l.label, []gradient{{"dx", op.dx}, {"dW", op.dw}, {"db", op.db}}, grad, in[0], in[1], output)
+	grads, err := n.addBackwardOp(op, &op.baseOp, l.label, []gradient{{"dx", op.dx}, {"dW", op.dw}, {"db", op.db}}, grad, in[0], in[1], output)
 	if err != nil {
 		return nil, err
 	}
 	switch {
 	case l.carrier != nil:
-		l.carrier.carried = append(l.carrier.carried, carried{grad, l.every})
+		l.carrier.residualGrads = append(l.carrier.residualGrads, residualGrad{grad, l.every})
 		grads = append(grads, nil)
 	case l.every > 0:
 		grads = append(grads, grad)
@@ -210,14 +210,14 @@ func (l *linear) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgon
 // forward operation's own memory. Its last input is the forward result, which only makes it
 // run after the forward operation.
 type linearGrad struct {
-	base
+	baseOp
 	fwd        *linear
 	dy         *gorgonia.Node
 	dx, dw, db *tensor.Dense
 
 	// If defers is set, Do leaves the factors of dw in pending instead of computing it. See deferredgradient.go.
-	defers  bool
-	pending *factors
+	defers         bool
+	pendingFactors *factors
 }
 
 // Do computes dz, the gradient at x·W + b, then dW = xᵀ·dz, db = Σ dz, dx = dz·Wᵀ.
@@ -239,7 +239,7 @@ func (g *linearGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		// Scratch of one Do call, so all layers of the net share it.
 		dz = l.net.space.floats("linear.dz", l.rows*l.out)
 	}
-	partial := l.net.space.floats("linear.partial", blocks(l.rows)*l.out)
+	partial := l.net.space.floats("linear.partial", rowBlockCount(l.rows)*l.out)
 	eachBlock(l.rows, func(block, lo, hi int) {
 		sum := partial[block*l.out : (block+1)*l.out]
 		clear(sum)
@@ -250,16 +250,16 @@ func (g *linearGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 				from = zr
 			}
 			if l.mask != nil {
-				l.mask.row(zr, from, r)
+				l.mask.applyToRow(zr, from, r)
 			}
-			first := l.first(r)
+			first := l.firstColumn(r)
 			kernel.Add(sum[first:], sum[first:], zr[first:])
 		}
 	})
 	sumBlocks(g.db.Data().([]float32), partial)
-	g.pending = nil
+	g.pendingFactors = nil
 	if g.defers {
-		g.pending = &factors{x, dz}
+		g.pendingFactors = &factors{x, dz}
 	} else {
 		g.weightGradient(factors{x, dz})
 	}

@@ -32,25 +32,25 @@ func (n *Net) newMask(id uint64, p float64) (*mask, error) {
 	return &mask{clock: n.clock, id: id, drop: drop, scale: float32(kernel.DropoutLevels / float64(kernel.DropoutLevels-drop))}, nil
 }
 
-// row applies the mask of one row: dst = src times mask. dst may be src. The same call
+// applyToRow applies the mask of one row: dst = src times mask. dst may be src. The same call
 // computes the gradient. A nil mask copies.
-func (m *mask) row(dst, src []float32, row int) {
+func (m *mask) applyToRow(dst, src []float32, row int) {
 	if m == nil {
 		if len(dst) > 0 && &dst[0] != &src[0] {
 			copy(dst, src)
 		}
 		return
 	}
-	kernel.Dropout(dst, src, key(m.clock.Seed, m.clock.Step, m.id, uint64(row)), m.drop, m.scale)
+	kernel.Dropout(dst, src, hashCoordinates(m.clock.Seed, m.clock.Step, m.id, uint64(row)), m.drop, m.scale)
 }
 
-// forDevice returns the two halves of the hash of (seed, step), which kernels extend with the operation and row. It always returns the
+// deviceRandomKey returns the two halves of the hash of (seed, step), which kernels extend with the operation and row. It always returns the
 // same memory, because launches are replayed.
-func (c *Clock) forDevice() []int32 {
+func (c *Clock) deviceRandomKey() []int32 {
 	if c.key == nil {
 		c.key = make([]int32, 2)
 	}
-	k := key(c.Seed, c.Step)
+	k := hashCoordinates(c.Seed, c.Step)
 	c.key[0], c.key[1] = int32(k), int32(k>>32)
 	return c.key
 }
@@ -61,5 +61,5 @@ func (m *mask) launchArgs() []any {
 	if m == nil {
 		return []any{[]int32(nil), uint64(0), 0, float32(1)}
 	}
-	return []any{m.clock.forDevice(), mix(m.id + golden), m.drop, m.scale}
+	return []any{m.clock.deviceRandomKey(), splitMix64(m.id + goldenGamma), m.drop, m.scale}
 }

@@ -12,6 +12,6 @@ func BenchmarkMask(b *testing.B) {
 	Ones(x, nil)
 	b.SetBytes(4 * int64(len(x)))
 	for i := 0; b.Loop(); i++ {
-		m.row(x, x, i)
+		m.applyToRow(x, x, i)
 	}
 }

@@ -18,7 +18,7 @@ type Clock struct {
 	Seed uint64
 	Step uint64
 
-	key []int32 // see forDevice
+	key []int32 // see deviceRandomKey
 }
 
 // Workspace keeps the buffers that operations compute into, by name. Nets that
@@ -99,13 +99,13 @@ type Net struct {
 	space  *Workspace
 	clock  *Clock // nil: dropout is off (evaluation)
 
-	ops     uint64
-	inputs  []*gorgonia.Node // filled before a run
-	weights []*Trainable
-	norms   []norm
-	taken   []*gorgonia.Node         // inputs that [Program.Take] has set on the device for the next run
-	results map[int64]gorgonia.Value // what a device computed, by the node's ID
-	err     error
+	ops          uint64
+	inputs       []*gorgonia.Node // filled before a run
+	weights      []*Trainable
+	norms        []norm
+	copiedInputs []*gorgonia.Node         // inputs that [Program.Take] has set on the device for the next run
+	results      map[int64]gorgonia.Value // what a device computed, by the node's ID
+	err          error
 }
 
 // NewNet returns an empty net over the given weights and buffers. With a nil
@@ -167,8 +167,8 @@ func (n *Net) weight(name string, init Init, shape ...int) *gorgonia.Node {
 	return node
 }
 
-// matrix returns the size of a node that must be a matrix.
-func matrix(x *gorgonia.Node) (rows, cols int, err error) {
+// matrixShape returns the size of a node that must be a matrix.
+func matrixShape(x *gorgonia.Node) (rows, cols int, err error) {
 	s := x.Shape()
 	if len(s) != 2 {
 		return 0, 0, fmt.Errorf("input has shape %v, want a matrix", s)
@@ -196,7 +196,7 @@ func (t *Trainable) Grad() ([]float32, error) {
 	if t.grad == nil || t.net.value(t.grad) == nil {
 		return nil, fmt.Errorf("weight %s has no gradient: differentiate and run its net first", t.Param.Name)
 	}
-	t.store()
+	t.computeDeferredGrad()
 	g, err := floats(t.net.value(t.grad), len(t.Data()))
 	if err != nil {
 		return nil, fmt.Errorf("gradient of weight %s: %w", t.Param.Name, err)

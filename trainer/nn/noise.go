@@ -47,7 +47,7 @@ func (n *Net) Noise(x *Tensor, name string, spec NoiseSpec) *Tensor {
 	if n.err != nil {
 		return nil
 	}
-	op := &noise{base: n.newBase(label, s.Clone(), nodes...), net: n, name: name, pixels: s[1] * s[2], rows: s.TotalSize() / s[3], channels: s[3],
+	op := &noise{baseOp: n.newBaseOp(label, s.Clone(), nodes...), net: n, name: name, pixels: s[1] * s[2], rows: s.TotalSize() / s[3], channels: s[3],
 		act: spec.Activation, reuse: spec.Reuse, y: n.space.tensor(name+".out", s...)}
 	op.epsilon = n.space.floats(name+".noise", op.rows)
 	if !spec.Bias {
@@ -57,7 +57,7 @@ func (n *Net) Noise(x *Tensor, name string, spec NoiseSpec) *Tensor {
 }
 
 type noise struct {
-	base
+	baseOp
 	net                    *Net
 	name                   string
 	pixels, rows, channels int // pixels of an image, and of the batch
@@ -68,14 +68,14 @@ type noise struct {
 	y                      *tensor.Dense
 }
 
-// draw fills epsilon. The noise of a row of a block is a function of (seed, step, operation, row).
-func (o *noise) draw() {
+// sampleNoise fills epsilon. The noise of a row of a block is a function of (seed, step, operation, row).
+func (o *noise) sampleNoise() {
 	name := hashString(o.name)
 	eachBlock(o.rows, func(_, lo, hi int) {
 		for r := lo; r < hi; r++ {
-			k := key(0, name, uint64(r%o.pixels))
+			k := hashCoordinates(0, name, uint64(r%o.pixels))
 			if c := o.net.clock; c != nil {
-				k = key(c.Seed, c.Step, name, uint64(r))
+				k = hashCoordinates(c.Seed, c.Step, name, uint64(r))
 			}
 			o.epsilon[r] = float32((&Rand{state: k}).Normal())
 		}
@@ -102,7 +102,7 @@ func (o *noise) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	if in.err != nil {
 		return nil, o.errMismatch(in.err)
 	}
-	o.draw()
+	o.sampleNoise()
 	y := o.y.Data().([]float32)
 	eachBlock(o.rows, func(_, lo, hi int) {
 		for r := lo; r < hi; r++ {
@@ -116,19 +116,19 @@ func (o *noise) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 }
 
 // DiffWRT says that the operation is differentiable with regard to all inputs.
-func (o *noise) DiffWRT(n int) []bool { return all(n) }
+func (o *noise) DiffWRT(n int) []bool { return allTrue(n) }
 
 // SymDiff adds the backward operation and the picks of the weights' gradients.
 func (o *noise) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	n := o.net
 	op := &noiseGrad{fwd: o, dx: n.space.tensor(o.name+".dx", o.result...),
 		dstrength: n.space.tensor(o.name+".dstrength", o.channels), dbias: n.space.tensor(o.name+".dbias", o.channels)}
-	return n.backward(op, &op.base, o.label, []gradient{{"dx", op.dx}, {"dstrength", op.dstrength}, {"dbias", op.dbias}}[:len(in)], grad, output)
+	return n.addBackwardOp(op, &op.baseOp, o.label, []gradient{{"dx", op.dx}, {"dstrength", op.dstrength}, {"dbias", op.dbias}}[:len(in)], grad, output)
 }
 
 // noiseGrad computes dx, and fills the weights' gradients.
 type noiseGrad struct {
-	base
+	baseOp
 	fwd                  *noise
 	dx, dstrength, dbias *tensor.Dense
 }
@@ -142,8 +142,8 @@ func (g *noiseGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		return nil, g.errMismatch(in.err)
 	}
 	dx := g.dx.Data().([]float32)
-	strengths := o.net.space.floats("noise.dstrength", blocks(o.rows)*c)
-	biases := o.net.space.floats("noise.dbias", blocks(o.rows)*c)
+	strengths := o.net.space.floats("noise.dstrength", rowBlockCount(o.rows)*c)
+	biases := o.net.space.floats("noise.dbias", rowBlockCount(o.rows)*c)
 	eachBlock(o.rows, func(block, lo, hi int) {
 		o.act.grad(dx[lo*c:hi*c], dy[lo*c:hi*c], y[lo*c:hi*c])
 		strength, bias := strengths[block*c:(block+1)*c], biases[block*c:(block+1)*c]

@@ -12,20 +12,20 @@ import (
 	"gorgonia.org/tensor"
 )
 
-// base is what all operations share: the static facts that Gorgonia asks for
+// baseOp is what all operations share: the static facts that Gorgonia asks for
 // while it builds and compiles a graph. An operation embeds it and adds Do, and
 // DiffWRT and SymDiff if it is differentiable.
-type base struct {
+type baseOp struct {
 	label  string    // kind and name, for messages: "linear encoder.0.qkv"
 	id     uint64    // unique in its net; without it Gorgonia merges equal nodes
 	args   []hm.Type // types of the inputs
 	result tensor.Shape
 }
 
-// newBase describes an operation on the given inputs.
-func (n *Net) newBase(label string, result tensor.Shape, inputs ...*gorgonia.Node) base {
+// newBaseOp describes an operation on the given inputs.
+func (n *Net) newBaseOp(label string, result tensor.Shape, inputs ...*gorgonia.Node) baseOp {
 	n.ops++
-	b := base{label: label, id: n.ops, result: result}
+	b := baseOp{label: label, id: n.ops, result: result}
 	for _, in := range inputs {
 		b.args = append(b.args, in.Type())
 	}
@@ -33,11 +33,11 @@ func (n *Net) newBase(label string, result tensor.Shape, inputs ...*gorgonia.Nod
 }
 
 // Arity is the number of inputs.
-func (b *base) Arity() int { return len(b.args) }
+func (b *baseOp) Arity() int { return len(b.args) }
 
 // Type is the operation's type for Gorgonia's type inference. It is built anew
 // on each call because Gorgonia returns it to a pool after use.
-func (b *base) Type() hm.Type {
+func (b *baseOp) Type() hm.Type {
 	types := make([]hm.Type, 0, len(b.args)+1)
 	types = append(types, b.args...)
 	if b.result.IsScalar() {
@@ -49,7 +49,7 @@ func (b *base) Type() hm.Type {
 }
 
 // InferShape returns the shape of the result, which is fixed when the operation is made.
-func (b *base) InferShape(inputs ...gorgonia.DimSizer) (tensor.Shape, error) {
+func (b *baseOp) InferShape(inputs ...gorgonia.DimSizer) (tensor.Shape, error) {
 	if len(inputs) != len(b.args) {
 		return nil, fmt.Errorf("%s: %d inputs, want %d", b.label, len(inputs), len(b.args))
 	}
@@ -58,12 +58,12 @@ func (b *base) InferShape(inputs ...gorgonia.DimSizer) (tensor.Shape, error) {
 
 // ReturnsPtr, CallsExtern and OverwritesInput tell Gorgonia's register
 // allocation that the result is memory of the operation's own.
-func (b *base) ReturnsPtr() bool     { return true }
-func (b *base) CallsExtern() bool    { return false }
-func (b *base) OverwritesInput() int { return -1 }
+func (b *baseOp) ReturnsPtr() bool     { return true }
+func (b *baseOp) CallsExtern() bool    { return false }
+func (b *baseOp) OverwritesInput() int { return -1 }
 
 // WriteHash writes what identifies this operation in its net.
-func (b *base) WriteHash(h hash.Hash) {
+func (b *baseOp) WriteHash(h hash.Hash) {
 	var id [8]byte
 	binary.LittleEndian.PutUint64(id[:], b.id)
 	// A hash.Hash never returns an error.
@@ -72,16 +72,16 @@ func (b *base) WriteHash(h hash.Hash) {
 }
 
 // Hashcode is the 32-bit form of WriteHash.
-func (b *base) Hashcode() uint32 {
+func (b *baseOp) Hashcode() uint32 {
 	h := fnv.New32a()
 	b.WriteHash(h)
 	return h.Sum32()
 }
 
-func (b *base) String() string { return b.label }
+func (b *baseOp) String() string { return b.label }
 
 // errMismatch reports inputs that do not have the sizes the operation was built for.
-func (b *base) errMismatch(err error) error { return fmt.Errorf("%s: %w", b.label, err) }
+func (b *baseOp) errMismatch(err error) error { return fmt.Errorf("%s: %w", b.label, err) }
 
 // floats returns the elements of v and checks that there are n of them.
 func floats(v gorgonia.Value, n int) ([]float32, error) {
@@ -117,8 +117,8 @@ func (in *inputs) at(i, n int) []float32 {
 	return d
 }
 
-// all returns n times true: differentiable with regard to all n inputs.
-func all(n int) []bool {
+// allTrue returns n times true: differentiable with regard to all n inputs.
+func allTrue(n int) []bool {
 	r := make([]bool, n)
 	for i := range r {
 		r[i] = true
@@ -131,7 +131,7 @@ func all(n int) []bool {
 // input, and each pick the gradient of a weight. A pick has the backward operation as
 // its input, so it runs afterwards.
 type pick struct {
-	base
+	baseOp
 	out *tensor.Dense
 }
 
@@ -140,5 +140,5 @@ func (p *pick) Do(...gorgonia.Value) (gorgonia.Value, error) { return p.out, nil
 
 // pick adds a node that returns out, a tensor filled by the operation of node from.
 func (n *Net) pick(label string, from *gorgonia.Node, out *tensor.Dense) (*gorgonia.Node, error) {
-	return gorgonia.ApplyOp(&pick{base: n.newBase(label, out.Shape(), from), out: out}, from)
+	return gorgonia.ApplyOp(&pick{baseOp: n.newBaseOp(label, out.Shape(), from), out: out}, from)
 }

@@ -396,7 +396,7 @@ func TestMaskStatistics(t *testing.T) {
 	dropped, sum := 0, 0.0
 	perColumn := make([]int, cols)
 	for r := range rows {
-		m.row(got, one, r)
+		m.applyToRow(got, one, r)
 		if r == 0 {
 			copy(first, got)
 		}
@@ -420,12 +420,12 @@ func TestMaskStatistics(t *testing.T) {
 			t.Errorf("column %d is dropped in %d of %d rows", j, d, rows)
 		}
 	}
-	m.row(got, one, 0)
+	m.applyToRow(got, one, 0)
 	if fmt.Sprint(got) != fmt.Sprint(first) {
 		t.Error("the mask of a row is not reproducible")
 	}
 	m.clock.Step++
-	m.row(got, one, 0)
+	m.applyToRow(got, one, 0)
 	if fmt.Sprint(got) == fmt.Sprint(first) {
 		t.Error("the mask does not change with the step")
 	}

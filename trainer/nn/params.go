@@ -139,12 +139,12 @@ func (p *Params) Get(name string, init Init, shape ...int) (*Param, error) {
 func (p *Params) All() []*Param { return slices.Clone(p.list) }
 
 // Download copies the weights to [Param.Data] from the device that updates them. Without a device it does nothing.
-func (p *Params) Download() error { return p.move(Device.Download) }
+func (p *Params) Download() error { return p.transfer(Device.Download) }
 
 // Upload copies [Param.Data] to the device that updates the weights. Without a device it does nothing.
-func (p *Params) Upload() error { return p.move(Device.Upload) }
+func (p *Params) Upload() error { return p.transfer(Device.Upload) }
 
-func (p *Params) move(how func(d Device, slices ...any) error) error {
+func (p *Params) transfer(how func(d Device, slices ...any) error) error {
 	if p.device == nil {
 		return nil
 	}

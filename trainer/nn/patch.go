@@ -47,14 +47,14 @@ func (n *Net) PatchEmbed(images *Tensor, name string, patch, dim int) *Tensor {
 	if n.err != nil {
 		return nil
 	}
-	p.base = n.newBase(label, tensor.Shape{rows, dim}, images.node, w, b, class, position)
+	p.baseOp = n.newBaseOp(label, tensor.Shape{rows, dim}, images.node, w, b, class, position)
 	p.patches = n.space.floats(name+".patches", rows*p.pixels)
 	p.y = n.space.tensor(name+".out", rows, dim)
 	return n.apply(label, p, images.node, w, b, class, position)
 }
 
 type patchEmbed struct {
-	base
+	baseOp
 	net                                      *Net
 	name                                     string
 	batch, channels, height, width           int
@@ -65,8 +65,8 @@ type patchEmbed struct {
 	y       *tensor.Dense
 }
 
-// gather cuts image i into the rows of patches.
-func (p *patchEmbed) gather(images []float32, i int) {
+// extractPatches cuts image i into the rows of patches.
+func (p *patchEmbed) extractPatches(images []float32, i int) {
 	rows := p.patches[i*p.tokens*p.pixels : (i+1)*p.tokens*p.pixels]
 	clear(rows[:p.pixels])
 	image := images[i*p.channels*p.height*p.width:]
@@ -95,7 +95,7 @@ func (p *patchEmbed) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	}
 	kernel.Parallel(p.batch, 4, func(lo, hi int) {
 		for i := lo; i < hi; i++ {
-			p.gather(images, i)
+			p.extractPatches(images, i)
 		}
 	})
 	y := p.y.Data().([]float32)
@@ -127,13 +127,13 @@ func (p *patchEmbed) SymDiff(_ gorgonia.Nodes, output, grad *gorgonia.Node) (gor
 		db:        n.space.tensor(p.name+".db", p.dim),
 		dclass:    n.space.tensor(p.name+".dclass", p.dim),
 		dposition: n.space.tensor(p.name+".dposition", p.tokens, p.dim)}
-	return n.backward(op, &op.base, p.label, []gradient{{}, {"dW", op.dw}, {"db", op.db}, {"dclass", op.dclass}, {"dposition", op.dposition}}, grad, output)
+	return n.addBackwardOp(op, &op.baseOp, p.label, []gradient{{}, {"dW", op.dw}, {"db", op.db}, {"dclass", op.dclass}, {"dposition", op.dposition}}, grad, output)
 }
 
 // patchEmbedGrad computes dW and fills the other gradients. Its last input is the
 // forward result, which only makes it run after the forward operation.
 type patchEmbedGrad struct {
-	base
+	baseOp
 	fwd                       *patchEmbed
 	dw, db, dclass, dposition *tensor.Dense
 }

@@ -18,24 +18,24 @@ func (n *Net) PixelNorm(x *Tensor, name string) *Tensor {
 		return nil
 	}
 	label := "pixel norm " + name
-	rows, cols, err := matrix(x.node)
+	rows, cols, err := matrixShape(x.node)
 	if err != nil {
 		return n.fail(label, err)
 	}
-	op := &pixelNorm{base: n.newBase(label, x.node.Shape().Clone(), x.node), net: n, name: name, rows: rows, cols: cols, y: n.space.tensor(name+".out", rows, cols)}
+	op := &pixelNorm{baseOp: n.newBaseOp(label, x.node.Shape().Clone(), x.node), net: n, name: name, rows: rows, cols: cols, y: n.space.tensor(name+".out", rows, cols)}
 	return n.apply(label, op, x.node)
 }
 
 type pixelNorm struct {
-	base
+	baseOp
 	net        *Net
 	name       string
 	rows, cols int
 	y          *tensor.Dense
 }
 
-// inverse is 1/sqrt(mean(x²) + ε) of one row.
-func (p *pixelNorm) inverse(x []float32) float64 {
+// inverseRMS is 1/sqrt(mean(x²) + ε) of one row.
+func (p *pixelNorm) inverseRMS(x []float32) float64 {
 	return 1 / math.Sqrt(kernel.Dot(x, x)/float64(p.cols)+pixelNormEpsilon)
 }
 
@@ -49,22 +49,22 @@ func (p *pixelNorm) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	y := p.y.Data().([]float32)
 	for at := 0; at < len(x); at += p.cols {
 		row := x[at : at+p.cols]
-		kernel.Scale(y[at:at+p.cols], float32(p.inverse(row)), row)
+		kernel.Scale(y[at:at+p.cols], float32(p.inverseRMS(row)), row)
 	}
 	return p.y, nil
 }
 
 // DiffWRT says that the normalisation is differentiable.
-func (p *pixelNorm) DiffWRT(n int) []bool { return all(n) }
+func (p *pixelNorm) DiffWRT(n int) []bool { return allTrue(n) }
 
 // SymDiff adds the backward operation.
 func (p *pixelNorm) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	op := &pixelNormGrad{fwd: p, dx: p.net.space.tensor(p.name+".dx", p.rows, p.cols)}
-	return p.net.backward(op, &op.base, p.label, []gradient{{"dx", op.dx}}, grad, in[0], output)
+	return p.net.addBackwardOp(op, &op.baseOp, p.label, []gradient{{"dx", op.dx}}, grad, in[0], output)
 }
 
 type pixelNormGrad struct {
-	base
+	baseOp
 	fwd *pixelNorm
 	dx  *tensor.Dense
 }
@@ -82,7 +82,7 @@ func (g *pixelNormGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	dx := g.dx.Data().([]float32)
 	for at := 0; at < n; at += p.cols {
 		end := at + p.cols
-		s := p.inverse(x[at:end])
+		s := p.inverseRMS(x[at:end])
 		kernel.Scale(dx[at:end], float32(s), dy[at:end])
 		kernel.Axpy(float32(-s*kernel.Dot(dy[at:end], y[at:end])/float64(p.cols)), y[at:end], dx[at:end])
 	}

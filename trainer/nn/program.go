@@ -73,8 +73,8 @@ func (p *Program) WriteLabels(input *Tensor) []int32 { return input.node.Value()
 func (p *Program) Take(input, from *Tensor, of *Program) {
 	x, y := p.Write(input), of.net.value(from.node).Data().([]float32)
 	if d := p.net.space.Device; d != nil {
-		d.Launch("copy", each(len(x)), x, y, len(x))
-		p.net.taken = append(p.net.taken, input.node)
+		d.Launch("copy", elementGrid(len(x)), x, y, len(x))
+		p.net.copiedInputs = append(p.net.copiedInputs, input.node)
 		return
 	}
 	copy(x, y)

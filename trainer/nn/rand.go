@@ -5,24 +5,24 @@ import (
 	"math"
 )
 
-// golden is the odd integer nearest to 2^64 divided by the golden ratio: the
+// goldenGamma is the odd integer nearest to 2^64 divided by the golden ratio: the
 // increment of SplitMix64 (Steele, Lea and Flood 2014).
-const golden = 0x9e3779b97f4a7c15
+const goldenGamma = 0x9e3779b97f4a7c15
 
-// mix is SplitMix64's output function: a bijection of 64-bit words that sends
+// splitMix64 is SplitMix64's output function: a bijection of 64-bit words that sends
 // neighbouring inputs to unrelated outputs.
-func mix(x uint64) uint64 {
+func splitMix64(x uint64) uint64 {
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
 	return x ^ x>>31
 }
 
-// key hashes a seed and coordinates (step, operation, row, ...) into one word, in
+// hashCoordinates hashes a seed and coordinates (step, operation, row, ...) into one word, in
 // such a way that the order of the coordinates matters.
-func key(seed uint64, coordinates ...uint64) uint64 {
-	k := mix(seed + golden)
+func hashCoordinates(seed uint64, coordinates ...uint64) uint64 {
+	k := splitMix64(seed + goldenGamma)
 	for _, c := range coordinates {
-		k = mix(k ^ mix(c+golden))
+		k = splitMix64(k ^ splitMix64(c+goldenGamma))
 	}
 	return k
 }
@@ -40,13 +40,13 @@ type Rand struct{ state uint64 }
 
 // NewRand returns the generator of the given seed and coordinates.
 func NewRand(seed uint64, coordinates ...uint64) *Rand {
-	return &Rand{state: key(seed, coordinates...)}
+	return &Rand{state: hashCoordinates(seed, coordinates...)}
 }
 
 // Uint64 returns 64 random bits.
 func (r *Rand) Uint64() uint64 {
-	r.state += golden
-	return mix(r.state)
+	r.state += goldenGamma
+	return splitMix64(r.state)
 }
 
 // Uniform returns a number in [0, 1).

@@ -7,8 +7,8 @@ import "swath/trainer/nn/kernel"
 // does not depend on the number of threads.
 const rowBlock = 64
 
-// blocks is the number of row blocks of a matrix.
-func blocks(rows int) int { return (rows + rowBlock - 1) / rowBlock }
+// rowBlockCount is the number of row blocks of a matrix.
+func rowBlockCount(rows int) int { return (rows + rowBlock - 1) / rowBlock }
 
 // eachBlock calls f in parallel for the row blocks [lo, hi) of a matrix.
 func eachBlock(rows int, f func(block, lo, hi int)) {

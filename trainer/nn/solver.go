@@ -61,9 +61,9 @@ func (a *Adam) SetLearningRate(rate float64) { a.LearningRate = rate }
 
 // State returns the running means of the gradient and of its square, for each weight.
 func (a *Adam) State(weights []*Trainable) (SolverState, error) {
-	v, err := a.vectors(weights)
+	v, err := a.stateVectors(weights)
 	if err == nil {
-		err = moveVectors(weights, v, Device.Download)
+		err = transferVectors(weights, v, Device.Download)
 	}
 	if err != nil {
 		return SolverState{}, fmt.Errorf("adam: %w", err)
@@ -71,13 +71,13 @@ func (a *Adam) State(weights []*Trainable) (SolverState, error) {
 	return SolverState{Step: a.step, Vectors: v}, nil
 }
 
-func (a *Adam) vectors(weights []*Trainable) ([]SolverVector, error) {
-	return vectors(weights, []string{"/adam.m", "/adam.v"}, []*[][]float32{&a.m, &a.v})
+func (a *Adam) stateVectors(weights []*Trainable) ([]SolverVector, error) {
+	return stateVectors(weights, []string{"/adam.m", "/adam.v"}, []*[][]float32{&a.m, &a.v})
 }
 
 // SetState restores a state.
 func (a *Adam) SetState(weights []*Trainable, s SolverState) error {
-	own, err := a.vectors(weights)
+	own, err := a.stateVectors(weights)
 	if err == nil {
 		err = copyVectors(weights, own, s.Vectors)
 	}
@@ -113,8 +113,8 @@ func (a *Adam) Step(weights []*Trainable) error {
 		beta2 := float32(a.Beta2)
 		eps := float32(a.Epsilon)
 		decay := float32(a.WeightDecay)
-		if deferred := weight.deferred(); deferred != nil {
-			deferred.adam(w, a.m[i], a.v[i], kernel.AdamConstants(rate, beta1, beta2, eps, decay, a.step))
+		if deferred := weight.deferredGradOp(); deferred != nil {
+			deferred.applyAdam(w, a.m[i], a.v[i], kernel.AdamConstants(rate, beta1, beta2, eps, decay, a.step))
 			continue
 		}
 		g, err := weight.Total()
@@ -143,9 +143,9 @@ func (s *SGD) SetLearningRate(rate float64) { s.LearningRate = rate }
 
 // State returns the momentum of each weight. SGD counts no steps.
 func (s *SGD) State(weights []*Trainable) (SolverState, error) {
-	v, err := s.vectors(weights)
+	v, err := s.stateVectors(weights)
 	if err == nil {
-		err = moveVectors(weights, v, Device.Download)
+		err = transferVectors(weights, v, Device.Download)
 	}
 	if err != nil {
 		return SolverState{}, fmt.Errorf("sgd: %w", err)
@@ -153,13 +153,13 @@ func (s *SGD) State(weights []*Trainable) (SolverState, error) {
 	return SolverState{Vectors: v}, nil
 }
 
-func (s *SGD) vectors(weights []*Trainable) ([]SolverVector, error) {
-	return vectors(weights, []string{"/sgd.u"}, []*[][]float32{&s.u})
+func (s *SGD) stateVectors(weights []*Trainable) ([]SolverVector, error) {
+	return stateVectors(weights, []string{"/sgd.u"}, []*[][]float32{&s.u})
 }
 
 // SetState restores a state.
 func (s *SGD) SetState(weights []*Trainable, state SolverState) error {
-	own, err := s.vectors(weights)
+	own, err := s.stateVectors(weights)
 	if err == nil {
 		err = copyVectors(weights, own, state.Vectors)
 	}
@@ -203,9 +203,9 @@ func (s *SGD) Step(weights []*Trainable) error {
 	return nil
 }
 
-// vectors returns the optimiser's vectors of every weight, and makes them if there are none
+// stateVectors returns the optimiser's vectors of every weight, and makes them if there are none
 // yet. kinds[k] has the vectors whose names end in suffixes[k], by weight.
-func vectors(weights []*Trainable, suffixes []string, kinds []*[][]float32) ([]SolverVector, error) {
+func stateVectors(weights []*Trainable, suffixes []string, kinds []*[][]float32) ([]SolverVector, error) {
 	var all []SolverVector
 	for k, kind := range kinds {
 		if *kind == nil {
@@ -241,11 +241,11 @@ func copyVectors(weights []*Trainable, to, from []SolverVector) error {
 	for i, v := range from {
 		copy(to[i].Data, v.Data)
 	}
-	return moveVectors(weights, to, Device.Upload)
+	return transferVectors(weights, to, Device.Upload)
 }
 
-// moveVectors uploads or downloads the vectors of weights that a device updates.
-func moveVectors(weights []*Trainable, vectors []SolverVector, how func(d Device, slices ...any) error) error {
+// transferVectors uploads or downloads the vectors of weights that a device updates.
+func transferVectors(weights []*Trainable, vectors []SolverVector, how func(d Device, slices ...any) error) error {
 	d := deviceOf(weights)
 	if d == nil {
 		return nil

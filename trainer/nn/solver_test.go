@@ -64,9 +64,9 @@ func TestSolversFollowTheirEquations(t *testing.T) {
 	}
 }
 
-// TestSolversGoOn compares an optimiser that was restored after two steps with one that
+// TestSolversResume compares an optimiser that was restored after two steps with one that
 // was not interrupted, bit for bit.
-func TestSolversGoOn(t *testing.T) {
+func TestSolversResume(t *testing.T) {
 	for name, fresh := range map[string]func() Optimizer{
 		"adam": func() Optimizer { return NewAdam(0.1) },
 		"sgd":  func() Optimizer { return &SGD{LearningRate: 0.1, Momentum: 0.9} },

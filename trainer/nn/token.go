@@ -15,7 +15,7 @@ func (n *Net) ClassToken(x *Tensor, name string, tokens int) *Tensor {
 		return nil
 	}
 	label := "class token " + name
-	rows, dim, err := matrix(x.node)
+	rows, dim, err := matrixShape(x.node)
 	if err != nil {
 		return n.fail(label, err)
 	}
@@ -23,13 +23,13 @@ func (n *Net) ClassToken(x *Tensor, name string, tokens int) *Tensor {
 		return n.fail(label, fmt.Errorf("%d rows are not a multiple of the %d tokens of an image", rows, tokens))
 	}
 	batch := rows / tokens
-	op := &classToken{base: n.newBase(label, tensor.Shape{batch, dim}, x.node), net: n, name: name, batch: batch, tokens: tokens, dim: dim,
+	op := &classToken{baseOp: n.newBaseOp(label, tensor.Shape{batch, dim}, x.node), net: n, name: name, batch: batch, tokens: tokens, dim: dim,
 		y: n.space.tensor(name+".out", batch, dim)}
 	return n.apply(label, op, x.node)
 }
 
 type classToken struct {
-	base
+	baseOp
 	net                *Net
 	name               string
 	batch, tokens, dim int
@@ -51,16 +51,16 @@ func (c *classToken) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 }
 
 // DiffWRT says that the selection is differentiable.
-func (c *classToken) DiffWRT(n int) []bool { return all(n) }
+func (c *classToken) DiffWRT(n int) []bool { return allTrue(n) }
 
 // SymDiff adds the operation that puts the gradient back into the first rows.
 func (c *classToken) SymDiff(_ gorgonia.Nodes, _, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	op := &classTokenGrad{fwd: c, dx: c.net.space.tensor(c.name+".dx", c.batch*c.tokens, c.dim)}
-	return c.net.backward(op, &op.base, c.label, []gradient{{"dx", op.dx}}, grad)
+	return c.net.addBackwardOp(op, &op.baseOp, c.label, []gradient{{"dx", op.dx}}, grad)
 }
 
 type classTokenGrad struct {
-	base
+	baseOp
 	fwd *classToken
 	dx  *tensor.Dense
 }

@@ -22,13 +22,13 @@ func (n *Net) Upsample(x *Tensor, name string) *Tensor {
 		return n.fail(label, fmt.Errorf("input has shape %v, want batch × height × width × channels", s))
 	}
 	result := tensor.Shape{s[0], 2 * s[1], 2 * s[2], s[3]}
-	op := &upsample{base: n.newBase(label, result, x.node), net: n, name: name, batch: s[0], height: s[1], width: s[2], channels: s[3],
+	op := &upsample{baseOp: n.newBaseOp(label, result, x.node), net: n, name: name, batch: s[0], height: s[1], width: s[2], channels: s[3],
 		rows: newPool(2 * s[2] * s[3]), y: n.space.tensor(name+".out", result...)}
 	return n.apply(label, op, x.node)
 }
 
 type upsample struct {
-	base
+	baseOp
 	net                            *Net
 	name                           string
 	batch, height, width, channels int // of the input
@@ -78,16 +78,16 @@ func (u *upsample) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 }
 
 // DiffWRT says that interpolation is differentiable.
-func (u *upsample) DiffWRT(n int) []bool { return all(n) }
+func (u *upsample) DiffWRT(n int) []bool { return allTrue(n) }
 
 // SymDiff adds the backward operation.
 func (u *upsample) SymDiff(in gorgonia.Nodes, _, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	op := &upsampleGrad{fwd: u, dx: u.net.space.tensor(u.name+".dx", in[0].Shape()...)}
-	return u.net.backward(op, &op.base, u.label, []gradient{{"dx", op.dx}}, grad)
+	return u.net.addBackwardOp(op, &op.baseOp, u.label, []gradient{{"dx", op.dx}}, grad)
 }
 
 type upsampleGrad struct {
-	base
+	baseOp
 	fwd *upsample
 	dx  *tensor.Dense
 }
@@ -108,18 +108,18 @@ func (g *upsampleGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		row := *scratch
 		for r := lo; r < hi; r++ {
 			image := dy[r/u.height*u.height*line*4:]
-			gather(row, image, r%u.height, u.height)
+			gatherUpsampleGrad(row, image, r%u.height, u.height)
 			for j := range u.width {
-				gather(dx[r*line+j*c:][:c], row, j, u.width)
+				gatherUpsampleGrad(dx[r*line+j*c:][:c], row, j, u.width)
 			}
 		}
 	})
 	return g.dx, nil
 }
 
-// gather transposes the interpolation of one axis. src has 2·size parts, each as long as dst. Part i of the shorter axis
+// gatherUpsampleGrad transposes the interpolation of one axis. src has 2·size parts, each as long as dst. Part i of the shorter axis
 // was interpolated into some of them, and gather sets dst to their weighted sum.
-func gather(dst, src []float32, i, size int) {
+func gatherUpsampleGrad(dst, src []float32, i, size int) {
 	clear(dst)
 	for k := max(0, 2*i-1); k < min(2*size, 2*i+3); k++ {
 		near, next := neighbours(k, size)

@@ -21,7 +21,7 @@ import (
 // down is columns·W for columns = unfold(fine), a row of taps for each coarse pixel
 // ("im2col"); up, its transpose, is fold(coarse·Wᵀ); wgrad is columnsᵀ·coarse.
 // Columns exist only for a few images at a time, so that they stay in a cache. Where there are few weights they exist
-// only for a few rows of an image, see [banded]. Windows of 3×3 with stride 1, or of 4×4 with stride 2, need no
+// only for a few rows of an image, see [bandedWindow]. Windows of 3×3 with stride 1, or of 4×4 with stride 2, need no
 // columns if they have many channels, see [winogradWindow].
 type window struct {
 	batch                     int
@@ -74,9 +74,9 @@ func (w *window) coarsePixels() int { return w.coarseH * w.coarseW }
 func (w *window) coarseLen() int    { return w.coarsePixels() * w.coarseC }
 func (w *window) fineLen() int      { return w.fineH * w.fineW * w.fineC }
 
-// direct reports whether the fine images already are the columns: the kernel covers an
+// isPlainProduct reports whether the fine images already are the columns: the kernel covers an
 // image exactly, or is a single pixel. The layer is a plain matrix product then.
-func (w *window) direct() bool {
+func (w *window) isPlainProduct() bool {
 	covers := w.pad == 0 && w.kernel == w.fineH && w.kernel == w.fineW
 	return covers || (w.kernel == 1 && w.stride == 1)
 }
@@ -88,48 +88,48 @@ const (
 	columnRows     = 2048
 )
 
-// chunk is the number of images whose columns are made at a time. It depends on the
+// imagesPerChunk is the number of images whose columns are made at a time. It depends on the
 // shape only, because the sum over each chunk is rounded.
-func (w *window) chunk() int {
-	if w.direct() {
+func (w *window) imagesPerChunk() int {
+	if w.isPlainProduct() {
 		return w.batch
 	}
 	images := max((columnRows+w.coarsePixels()-1)/w.coarsePixels(), columnElements/(w.coarsePixels()*w.taps()))
 	return min(images, w.batch)
 }
 
-// columns is the scratch memory that the products need, which all layers of a net share.
-func (w *window) columns(space *Workspace) []float32 {
-	if w.direct() {
+// columnScratch is the scratch memory that the products need, which all layers of a net share.
+func (w *window) columnScratch(space *Workspace) []float32 {
+	if w.isPlainProduct() {
 		return nil
 	}
-	return space.floats("conv.columns", w.chunk()*w.coarsePixels()*w.taps())
+	return space.floats("conv.columns", w.imagesPerChunk()*w.coarsePixels()*w.taps())
 }
 
 // eachChunk calls f for consecutive images [lo, hi) with their columns.
 func (w *window) eachChunk(fine, columns []float32, f func(lo, hi int, columns []float32)) {
-	if w.direct() {
+	if w.isPlainProduct() {
 		f(0, w.batch, fine)
 		return
 	}
-	for lo := 0; lo < w.batch; lo += w.chunk() {
-		hi := min(lo+w.chunk(), w.batch)
+	for lo := 0; lo < w.batch; lo += w.imagesPerChunk() {
+		hi := min(lo+w.imagesPerChunk(), w.batch)
 		w.unfold(columns, fine, lo, hi)
 		f(lo, hi, columns)
 	}
 }
 
-// down sets coarse to the convolution of fine. If then is not nil, down calls it for ranges [lo, hi) of coarse pixels that
+// convolve sets coarse to the convolution of fine. If then is not nil, down calls it for ranges [lo, hi) of coarse pixels that
 // are done. Together the ranges are all pixels. Calls may run at the same time.
-func (w *window) down(coarse, fine, weights []float32, space *Workspace, then func(lo, hi int)) {
+func (w *window) convolve(coarse, fine, weights []float32, space *Workspace, then func(lo, hi int)) {
 	switch {
 	case w.isBanded():
-		w.banded(space).down(coarse, fine, weights, then)
+		w.asBanded(space).convolve(coarse, fine, weights, then)
 		return
 	case w.usesWinograd():
-		w.winograd(space).down(coarse, fine, weights)
+		w.asWinograd(space).convolve(coarse, fine, weights)
 	default:
-		w.eachChunk(fine, w.columns(space), func(lo, hi int, columns []float32) { w.downColumns(coarse, columns, weights, lo, hi) })
+		w.eachChunk(fine, w.columnScratch(space), func(lo, hi int, columns []float32) { w.convolveColumns(coarse, columns, weights, lo, hi) })
 	}
 	eachPixel(w.batch*w.coarsePixels(), then)
 }
@@ -141,60 +141,60 @@ func eachPixel(pixels int, then func(lo, hi int)) {
 	}
 }
 
-// wgrad sets dw to the gradient of the weights for the gradient of coarse.
-func (w *window) wgrad(dw, fine, coarse []float32, space *Workspace) {
+// weightGrad sets dw to the gradient of the weights for the gradient of coarse.
+func (w *window) weightGrad(dw, fine, coarse []float32, space *Workspace) {
 	switch {
 	case w.isBanded():
-		w.banded(space).wgrad(dw, fine, coarse)
+		w.asBanded(space).weightGrad(dw, fine, coarse)
 	case w.usesWinograd():
-		w.winograd(space).wgrad(dw, fine, coarse)
+		w.asWinograd(space).weightGrad(dw, fine, coarse)
 	default:
-		w.eachChunk(fine, w.columns(space), func(lo, hi int, columns []float32) { w.wgradColumns(dw, columns, coarse, lo, hi) })
+		w.eachChunk(fine, w.columnScratch(space), func(lo, hi int, columns []float32) { w.weightGradColumns(dw, columns, coarse, lo, hi) })
 	}
 }
 
-// downAndWgrad computes both with the same columns, where there are any. It leaves out a result that is nil.
-func (w *window) downAndWgrad(dcoarse, dw, fine, coarse, weights []float32, space *Workspace) {
+// convolveAndWeightGrad computes both with the same columns, where there are any. It leaves out a result that is nil.
+func (w *window) convolveAndWeightGrad(dcoarse, dw, fine, coarse, weights []float32, space *Workspace) {
 	switch {
 	case dcoarse == nil && dw == nil:
 	case dw == nil:
-		w.down(dcoarse, fine, weights, space, nil)
+		w.convolve(dcoarse, fine, weights, space, nil)
 	case dcoarse == nil:
-		w.wgrad(dw, fine, coarse, space)
+		w.weightGrad(dw, fine, coarse, space)
 	case w.isBanded(), w.usesWinograd():
-		w.down(dcoarse, fine, weights, space, nil)
-		w.wgrad(dw, fine, coarse, space)
+		w.convolve(dcoarse, fine, weights, space, nil)
+		w.weightGrad(dw, fine, coarse, space)
 	default:
-		w.eachChunk(fine, w.columns(space), func(lo, hi int, columns []float32) {
-			w.downColumns(dcoarse, columns, weights, lo, hi)
-			w.wgradColumns(dw, columns, coarse, lo, hi)
+		w.eachChunk(fine, w.columnScratch(space), func(lo, hi int, columns []float32) {
+			w.convolveColumns(dcoarse, columns, weights, lo, hi)
+			w.weightGradColumns(dw, columns, coarse, lo, hi)
 		})
 	}
 }
 
-// up sets fine to the transposed convolution of coarse. It calls then for fine pixels as down does for coarse ones.
-func (w *window) up(fine, coarse, weights []float32, space *Workspace, then func(lo, hi int)) {
+// convolveTransposed sets fine to the transposed convolution of coarse. It calls then for fine pixels as down does for coarse ones.
+func (w *window) convolveTransposed(fine, coarse, weights []float32, space *Workspace, then func(lo, hi int)) {
 	switch {
 	case w.isBanded():
-		w.banded(space).up(fine, coarse, weights, then)
+		w.asBanded(space).convolveTransposed(fine, coarse, weights, then)
 		return
 	case w.usesWinograd():
-		w.winograd(space).up(fine, coarse, weights)
+		w.asWinograd(space).convolveTransposed(fine, coarse, weights)
 	default:
-		w.upColumns(fine, coarse, weights, w.columns(space))
+		w.convolveTransposedColumns(fine, coarse, weights, w.columnScratch(space))
 	}
 	eachPixel(w.batch*w.fineH*w.fineW, then)
 }
 
-// downColumns sets coarse, for the images [lo, hi), to columns·W.
-func (w *window) downColumns(coarse, columns, weights []float32, lo, hi int) {
+// convolveColumns sets coarse, for the images [lo, hi), to columns·W.
+func (w *window) convolveColumns(coarse, columns, weights []float32, lo, hi int) {
 	kernel.Gemm(false, false, (hi-lo)*w.coarsePixels(), w.coarseC, w.taps(), 1, columns, w.taps(), weights, w.coarseC, 0,
 		coarse[lo*w.coarseLen():], w.coarseC)
 }
 
-// wgradColumns adds columnsᵀ·coarse, for the images [lo, hi), to dw, or sets dw to it if
+// weightGradColumns adds columnsᵀ·coarse, for the images [lo, hi), to dw, or sets dw to it if
 // these are the first.
-func (w *window) wgradColumns(dw, columns, coarse []float32, lo, hi int) {
+func (w *window) weightGradColumns(dw, columns, coarse []float32, lo, hi int) {
 	beta := float32(1)
 	if lo == 0 {
 		beta = 0
@@ -202,25 +202,25 @@ func (w *window) wgradColumns(dw, columns, coarse []float32, lo, hi int) {
 	kernel.Gemm(true, false, w.taps(), w.coarseC, (hi-lo)*w.coarsePixels(), 1, columns, w.taps(), coarse[lo*w.coarseLen():], w.coarseC, beta, dw, w.coarseC)
 }
 
-// upColumns sets fine to fold(coarse·Wᵀ).
-func (w *window) upColumns(fine, coarse, weights, columns []float32) {
+// convolveTransposedColumns sets fine to fold(coarse·Wᵀ).
+func (w *window) convolveTransposedColumns(fine, coarse, weights, columns []float32) {
 	product := func(dst []float32, lo, hi int) {
 		kernel.Gemm(false, true, (hi-lo)*w.coarsePixels(), w.taps(), w.coarseC, 1, coarse[lo*w.coarseLen():], w.coarseC, weights, w.coarseC, 0, dst, w.taps())
 	}
-	if w.direct() {
+	if w.isPlainProduct() {
 		product(fine, 0, w.batch)
 		return
 	}
-	for lo := 0; lo < w.batch; lo += w.chunk() {
-		hi := min(lo+w.chunk(), w.batch)
+	for lo := 0; lo < w.batch; lo += w.imagesPerChunk() {
+		hi := min(lo+w.imagesPerChunk(), w.batch)
 		product(columns, lo, hi)
 		w.fold(fine, columns, lo, hi)
 	}
 }
 
-// span returns which of the kernel's columns (or rows) lie inside an image of size
+// kernelSpanInImage returns which of the kernel's columns (or rows) lie inside an image of size
 // pixels when the kernel stands at the given place: [lo, hi), and the pixel under lo.
-func (w *window) span(place, size int) (lo, hi, pixel int) {
+func (w *window) kernelSpanInImage(place, size int) (lo, hi, pixel int) {
 	first := place*w.stride - w.pad
 	lo, hi = max(0, -first), min(w.kernel, size-first)
 	return lo, max(lo, hi), first + lo
@@ -240,10 +240,10 @@ func (w *window) unfoldRows(columns, fine []float32, from, to int) {
 	c, line := w.fineC, w.kernel*w.fineC
 	for r := from; r < to; r++ {
 		image := fine[r/w.coarseH*w.fineLen():][:w.fineLen()]
-		y0, y1, y := w.span(r%w.coarseH, w.fineH)
+		y0, y1, y := w.kernelSpanInImage(r%w.coarseH, w.fineH)
 		for ox := range w.coarseW {
 			dst := columns[((r-from)*w.coarseW+ox)*w.taps():][:w.taps()]
-			x0, x1, x := w.span(ox, w.fineW)
+			x0, x1, x := w.kernelSpanInImage(ox, w.fineW)
 			clear(dst[:y0*line])
 			clear(dst[y1*line:])
 			for ky := y0; ky < y1; ky++ {
@@ -285,7 +285,7 @@ func (w *window) foldRows(fine, columns []float32, first, from, to int) {
 				continue
 			}
 			for ox := range w.coarseW {
-				x0, x1, x := w.span(ox, w.fineW)
+				x0, x1, x := w.kernelSpanInImage(ox, w.fineW)
 				taps := columns[((image*w.coarseH+oy-first)*w.coarseW+ox)*w.taps()+ky*line:]
 				add(dst[x*c:(x+x1-x0)*c], taps[x0*c:x1*c])
 			}

@@ -44,19 +44,19 @@ func (w *window) usesWinograd() bool {
 	return keepsSize || halvesSize
 }
 
-// winograd takes large tiles where they save products. At the edges of small images a part of a large tile is wasted.
-func (w *window) winograd(space *Workspace) *winogradWindow {
+// asWinograd takes large tiles where they save products. At the edges of small images a part of a large tile is wasted.
+func (w *window) asWinograd(space *Workspace) *winogradWindow {
 	if w.kernel == 3 {
-		return w.tiled(space, winograd.Medium)
+		return w.withTileSize(space, winograd.Medium)
 	}
-	large, small := w.tiled(space, winograd.Large), w.tiled(space, winograd.Small)
+	large, small := w.withTileSize(space, winograd.Large), w.withTileSize(space, winograd.Small)
 	if large.tiles() < largeTiles || 5*large.tiles()*large.tile.Points() > 4*small.tiles()*small.tile.Points() {
 		return small
 	}
 	return large
 }
 
-func (w *window) tiled(space *Workspace, t winograd.Tile) *winogradWindow {
+func (w *window) withTileSize(space *Workspace, t winograd.Tile) *winogradWindow {
 	return &winogradWindow{window: w, space: space, tile: t, tilesH: ceilDiv(w.coarseH, int(t)), tilesW: ceilDiv(w.coarseW, int(t))}
 }
 
@@ -84,30 +84,30 @@ const (
 	rowPad = 16
 )
 
-func (w *winogradWindow) imageTiles() int { return w.tilesH * w.tilesW }
-func (w *winogradWindow) tiles() int      { return w.batch * w.imageTiles() }
-func (w *winogradWindow) phases() int     { return w.stride * w.stride }
-func (w *winogradWindow) phased() int     { return w.phases() * w.fineC } // channels of all phases
+func (w *winogradWindow) imageTiles() int    { return w.tilesH * w.tilesW }
+func (w *winogradWindow) tiles() int         { return w.batch * w.imageTiles() }
+func (w *winogradWindow) phases() int        { return w.stride * w.stride }
+func (w *winogradWindow) phaseChannels() int { return w.phases() * w.fineC } // channels of all phases
 
 // firstTap is the first row and column of the kernel that lie on pixels of a phase. The others follow at intervals of the stride.
 func (w *winogradWindow) firstTap(phase int) (ky, kx int) {
 	return w.stride - 1 - phase/w.stride, w.stride - 1 - phase%w.stride
 }
 
-// place is a tile's image, row and column.
-func (w *winogradWindow) place(tile int) (image, y, x int) {
+// tilePosition is a tile's image, row and column.
+func (w *winogradWindow) tilePosition(tile int) (image, y, x int) {
 	return tile / w.imageTiles(), tile / w.tilesW % w.tilesH, tile % w.tilesW
 }
 
 // ceilDiv returns n/m, rounded up.
 func ceilDiv(n, m int) int { return (n + m - 1) / m }
 
-// share runs f for parts of [0,n), as kernel.Parallel does, or for all of it at once.
-type share func(n, grain int, f func(lo, hi int))
+// rangeRunner runs f for parts of [0,n), as kernel.Parallel does, or for all of it at once.
+type rangeRunner func(n, grain int, f func(lo, hi int))
 
-// eachUnit calls f for consecutive tiles [lo, hi), and for those of whole images if wanted. With many tiles the calls
+// eachTileRange calls f for consecutive tiles [lo, hi), and for those of whole images if wanted. With many tiles the calls
 // run in parallel. With few they run one after the other, and f gets a share that is parallel.
-func (w *winogradWindow) eachUnit(images bool, f func(lo, hi int, s share)) {
+func (w *winogradWindow) eachTileRange(images bool, f func(lo, hi int, s rangeRunner)) {
 	align := 1
 	if images {
 		align = w.imageTiles()
@@ -125,7 +125,7 @@ func (w *winogradWindow) eachUnit(images bool, f func(lo, hi int, s share)) {
 
 // multiply sets the points c to the points a times the packed matrices b. Each matrix of b is k×n, and they are size
 // elements apart.
-func (w *winogradWindow) multiply(s share, n, k, rows int, c []float32, cm matrix3, a []float32, am matrix3, b []float32, size int) {
+func (w *winogradWindow) multiply(s rangeRunner, n, k, rows int, c []float32, cm pointLayout, a []float32, am pointLayout, b []float32, size int) {
 	block := ceilDiv(ceilDiv(rows, rowUnit), max(1, rows/unitTiles)) * rowUnit
 	blocks := ceilDiv(rows, block)
 	s(w.tile.Points()*blocks, 1, func(from, to int) {
@@ -136,13 +136,13 @@ func (w *winogradWindow) multiply(s share, n, k, rows int, c []float32, cm matri
 	})
 }
 
-// down sets coarse to the convolution of fine.
-func (w *winogradWindow) down(coarse, fine, weights []float32) {
-	k, n := w.phased(), w.coarseC
+// convolve sets coarse to the convolution of fine.
+func (w *winogradWindow) convolve(coarse, fine, weights []float32) {
+	k, n := w.phaseChannels(), w.coarseC
 	packed, size := w.packWeights(weights, false)
-	w.eachUnit(false, func(lo, hi int, s share) {
+	w.eachTileRange(false, func(lo, hi int, s rangeRunner) {
 		tiles := hi - lo
-		v, m := w.points(tiles, k), w.points(tiles, n)
+		v, m := w.layoutFor(tiles, k), w.layoutFor(tiles, n)
 		memory := w.space.acquire(v.len() + m.len())
 		defer w.space.release(memory)
 		vs, ms := memory[:v.len()], memory[v.len():][:m.len()]
@@ -152,13 +152,13 @@ func (w *winogradWindow) down(coarse, fine, weights []float32) {
 	})
 }
 
-// up sets fine to the transposed convolution of coarse.
-func (w *winogradWindow) up(fine, coarse, weights []float32) {
-	k, n := w.coarseC, w.phased()
+// convolveTransposed sets fine to the transposed convolution of coarse.
+func (w *winogradWindow) convolveTransposed(fine, coarse, weights []float32) {
+	k, n := w.coarseC, w.phaseChannels()
 	packed, size := w.packWeights(weights, true)
-	w.eachUnit(true, func(lo, hi int, s share) { // a patch overlaps others of its image
+	w.eachTileRange(true, func(lo, hi int, s rangeRunner) { // a patch overlaps others of its image
 		tiles := hi - lo
-		y, m := w.points(tiles, k), w.points(tiles, n)
+		y, m := w.layoutFor(tiles, k), w.layoutFor(tiles, n)
 		memory := w.space.acquire(y.len() + m.len())
 		defer w.space.release(memory)
 		ys, ms := memory[:y.len()], memory[y.len():][:m.len()]
@@ -169,11 +169,11 @@ func (w *winogradWindow) up(fine, coarse, weights []float32) {
 	})
 }
 
-// wgrad sets dw to the gradient of the weights for the gradient coarse.
-func (w *winogradWindow) wgrad(dw, fine, coarse []float32) {
-	k, n := w.phased(), w.coarseC
+// weightGrad sets dw to the gradient of the weights for the gradient coarse.
+func (w *winogradWindow) weightGrad(dw, fine, coarse []float32) {
+	k, n := w.phaseChannels(), w.coarseC
 	chunk := min(sharedTiles, w.tiles())
-	v, y := w.points(chunk, k), w.points(chunk, n)
+	v, y := w.layoutFor(chunk, k), w.layoutFor(chunk, n)
 	memory := w.space.acquire(v.len() + y.len())
 	defer w.space.release(memory)
 	vs, ys := memory[:v.len()], memory[v.len():][:y.len()]
@@ -198,40 +198,40 @@ func (w *winogradWindow) wgrad(dw, fine, coarse []float32) {
 		})
 	}
 	kernel.Parallel(k, packRows, func(lo, hi int) {
-		w.filters(dw, lo, hi, func(from, _ int, g [][]float32) { w.tile.ToFilter(g, du[from*n:], k*n) })
+		w.eachFilter(dw, lo, hi, func(from, _ int, g [][]float32) { w.tile.ToFilter(g, du[from*n:], k*n) })
 	})
 }
 
-// matrix3 is the shape of the points of some tiles: for each point a matrix of rows that are ld apart.
-type matrix3 struct{ points, rows, ld int }
+// pointLayout is the shape of the points of some tiles: for each point a matrix of rows that are ld apart.
+type pointLayout struct{ points, rows, ld int }
 
-func (w *winogradWindow) points(tiles, channels int) matrix3 {
-	return matrix3{w.tile.Points(), tiles, channels + rowPad}
+func (w *winogradWindow) layoutFor(tiles, channels int) pointLayout {
+	return pointLayout{w.tile.Points(), tiles, channels + rowPad}
 }
 
-func (m matrix3) step() int { return m.rows * m.ld }
-func (m matrix3) len() int  { return m.points * m.step() }
+func (m pointLayout) step() int { return m.rows * m.ld }
+func (m pointLayout) len() int  { return m.points * m.step() }
 
 // fromPatches sets dst to the points of the patches of the tiles [lo, hi).
-func (w *winogradWindow) fromPatches(dst []float32, v matrix3, fine []float32, lo, hi int) {
+func (w *winogradWindow) fromPatches(dst []float32, v pointLayout, fine []float32, lo, hi int) {
 	outside := make([]float32, w.fineC)
 	patch := make([][]float32, w.tile.Points())
 	for tile := lo; tile < hi; tile++ {
 		for phase := range w.phases() {
-			w.patch(patch, fine, outside, tile, phase)
+			w.gatherPatch(patch, fine, outside, tile, phase)
 			w.tile.FromPatch(dst[(tile-lo)*v.ld+phase*w.fineC:], v.step(), patch)
 		}
 	}
 }
 
 // toPatches sets the fine pixels of the tiles [lo, hi) from their points ms. The tiles make up whole images.
-func (w *winogradWindow) toPatches(fine, ms []float32, m matrix3, lo, hi int) {
+func (w *winogradWindow) toPatches(fine, ms []float32, m pointLayout, lo, hi int) {
 	outside := make([]float32, w.fineC)
 	patch := make([][]float32, w.tile.Points())
 	for tile := lo; tile < hi; tile++ {
-		_, ty, tx := w.place(tile)
+		_, ty, tx := w.tilePosition(tile)
 		for phase := range w.phases() {
-			w.patch(patch, fine, outside, tile, phase)
+			w.gatherPatch(patch, fine, outside, tile, phase)
 			if ty == 0 || tx == 0 {
 				w.clearOverlap(patch, ty > 0, tx > 0)
 			}
@@ -252,9 +252,9 @@ func (w *winogradWindow) clearOverlap(patch [][]float32, hasAbove, hasLeft bool)
 	}
 }
 
-// patch sets p to the pixels of a phase that lie under a tile. outside stands for each pixel outside of the image.
-func (w *winogradWindow) patch(p [][]float32, fine, outside []float32, tile, phase int) {
-	image, ty, tx := w.place(tile)
+// gatherPatch sets p to the pixels of a phase that lie under a tile. outside stands for each pixel outside of the image.
+func (w *winogradWindow) gatherPatch(p [][]float32, fine, outside []float32, tile, phase int) {
+	image, ty, tx := w.tilePosition(tile)
 	pixels := fine[image*w.fineLen():][:w.fineLen()]
 	side := w.tile.Side()
 	c := w.fineC
@@ -272,29 +272,29 @@ func (w *winogradWindow) patch(p [][]float32, fine, outside []float32, tile, pha
 }
 
 // fromSquares sets dst to the points of the coarse squares of the tiles [lo, hi).
-func (w *winogradWindow) fromSquares(dst []float32, m matrix3, coarse []float32, lo, hi int) {
+func (w *winogradWindow) fromSquares(dst []float32, m pointLayout, coarse []float32, lo, hi int) {
 	outside := make([]float32, w.coarseC)
 	square := make([][]float32, w.tile*w.tile)
 	for tile := lo; tile < hi; tile++ {
-		w.square(square, coarse, outside, tile)
+		w.gatherSquare(square, coarse, outside, tile)
 		w.tile.FromBlock(dst[(tile-lo)*m.ld:], m.step(), square)
 	}
 }
 
 // toSquares sets the coarse squares of the tiles [lo, hi) from their points ms.
-func (w *winogradWindow) toSquares(coarse, ms []float32, m matrix3, lo, hi int) {
+func (w *winogradWindow) toSquares(coarse, ms []float32, m pointLayout, lo, hi int) {
 	outside := make([]float32, w.coarseC)
 	square := make([][]float32, w.tile*w.tile)
 	for tile := lo; tile < hi; tile++ {
-		w.square(square, coarse, outside, tile)
+		w.gatherSquare(square, coarse, outside, tile)
 		w.tile.ToBlock(square, ms[(tile-lo)*m.ld:], m.step())
 	}
 }
 
-// square sets s to the coarse pixels of a tile. outside stands for each pixel beyond the edge of the image.
-func (w *winogradWindow) square(s [][]float32, coarse, outside []float32, tile int) {
+// gatherSquare sets s to the coarse pixels of a tile. outside stands for each pixel beyond the edge of the image.
+func (w *winogradWindow) gatherSquare(s [][]float32, coarse, outside []float32, tile int) {
 	c, t := w.coarseC, int(w.tile)
-	image, ty, tx := w.place(tile)
+	image, ty, tx := w.tilePosition(tile)
 	for i := range s {
 		y, x := t*ty+i/t, t*tx+i%t
 		s[i] = outside
@@ -304,9 +304,9 @@ func (w *winogradWindow) square(s [][]float32, coarse, outside []float32, tile i
 	}
 }
 
-// filters calls f for parts of the rows [lo, hi) of U, with the taps that these rows are made from. The taps are those
+// eachFilter calls f for parts of the rows [lo, hi) of U, with the taps that these rows are made from. The taps are those
 // of weights, or of their gradient.
-func (w *winogradWindow) filters(weights []float32, lo, hi int, f func(lo, hi int, g [][]float32)) {
+func (w *winogradWindow) eachFilter(weights []float32, lo, hi int, f func(lo, hi int, g [][]float32)) {
 	for lo < hi {
 		phase, c := lo/w.fineC, lo%w.fineC
 		end := min(hi, (phase+1)*w.fineC)
@@ -323,8 +323,8 @@ func (w *winogradWindow) filters(weights []float32, lo, hi int, f func(lo, hi in
 
 // packWeights returns the points U_p of the weights, or their transposes, packed for products and size elements apart.
 func (w *winogradWindow) packWeights(weights []float32, transpose bool) (packed []float32, size int) {
-	n := w.phased()
-	k := w.phased()
+	n := w.phaseChannels()
+	k := w.phaseChannels()
 	cols := w.coarseC
 	if transpose {
 		k = cols
@@ -335,11 +335,11 @@ func (w *winogradWindow) packWeights(weights []float32, transpose bool) (packed 
 	packed = w.space.floats("conv.packed", w.tile.Points()*size)
 	unit := kernel.PackUnit()
 	rows := ceilDiv(packRows, unit) * unit
-	kernel.Parallel(w.phased(), rows, func(lo, hi int) {
+	kernel.Parallel(w.phaseChannels(), rows, func(lo, hi int) {
 		step := (hi - lo) * cols
 		u := w.space.acquire(w.tile.Points() * step)
 		defer w.space.release(u)
-		w.filters(weights, lo, hi, func(from, to int, g [][]float32) {
+		w.eachFilter(weights, lo, hi, func(from, to int, g [][]float32) {
 			w.tile.FromFilter(u[(from-lo)*cols:], step, g)
 		})
 		for p := range w.tile.Points() {

@@ -40,7 +40,7 @@ func minimalWindows(t testing.TB) []window {
 	add(3, 3, 1, 16, 31)
 	add(700, 1, 1, 16, 17)
 	for i, tile := range []winograd.Tile{winograd.Small, winograd.Small, winograd.Large, winograd.Large, winograd.Medium, winograd.Medium} {
-		m := all[i].winograd(nil)
+		m := all[i].asWinograd(nil)
 		if byUnits := m.tiles() >= minUnits*unitTiles; m.tile != tile || byUnits != (i%2 == 0) || m.tiles() <= sharedTiles {
 			t.Fatalf("window %d has %d tiles of %d, which does not show all ways of sharing", i, m.tiles(), m.tile)
 		}
@@ -68,24 +68,24 @@ func (w *window) operands() (fine, coarse, weights []float32) {
 
 // minimalProducts returns down, up and wgrad of a window by winogradWindow, in memory that held something else.
 func minimalProducts(w *window, fine, coarse, weights []float32) [3][]float32 {
-	m := w.winograd(NewWorkspace())
+	m := w.asWinograd(NewWorkspace())
 	nan := float32(math.NaN())
 	out := [3][]float32{slices.Repeat([]float32{nan}, len(coarse)), slices.Repeat([]float32{nan}, len(fine)), slices.Repeat([]float32{nan}, len(weights))}
-	m.down(out[0], fine, weights)
-	m.up(out[1], coarse, weights)
-	m.wgrad(out[2], fine, coarse)
+	m.convolve(out[0], fine, weights)
+	m.convolveTransposed(out[1], coarse, weights)
+	m.weightGrad(out[2], fine, coarse)
 	return out
 }
 
 // columnProducts returns the same by columns.
 func columnProducts(w *window, fine, coarse, weights []float32) [3][]float32 {
 	out := [3][]float32{make([]float32, len(coarse)), make([]float32, len(fine)), make([]float32, len(weights))}
-	columns := w.columns(NewWorkspace())
+	columns := w.columnScratch(NewWorkspace())
 	w.eachChunk(fine, columns, func(lo, hi int, columns []float32) {
-		w.downColumns(out[0], columns, weights, lo, hi)
-		w.wgradColumns(out[2], columns, coarse, lo, hi)
+		w.convolveColumns(out[0], columns, weights, lo, hi)
+		w.weightGradColumns(out[2], columns, coarse, lo, hi)
 	})
-	w.upColumns(out[1], coarse, weights, columns)
+	w.convolveTransposedColumns(out[1], coarse, weights, columns)
 	return out
 }
 
@@ -104,7 +104,7 @@ func TestMinimal(t *testing.T) {
 	for _, w := range minimalWindows(t) {
 		fine, coarse, weights := w.operands()
 		want := columnProducts(&w, fine, coarse, weights)
-		terms := [3]int{w.taps(), w.winograd(nil).tile.Taps() * w.coarseC, w.batch * w.coarsePixels()}
+		terms := [3]int{w.taps(), w.asWinograd(nil).tile.Taps() * w.coarseC, w.batch * w.coarsePixels()}
 		for _, name := range kernel.Kernels() {
 			if err := kernel.Select(name); err != nil {
 				t.Fatal(err)
@@ -139,11 +139,11 @@ func TestMinimalAccuracy(t *testing.T) {
 		}
 		fine, coarse, weights := w.operands()
 		want := w.definition(fine, coarse, weights)
-		m := w.tiled(NewWorkspace(), tile)
+		m := w.withTileSize(NewWorkspace(), tile)
 		got := [3][]float32{make([]float32, len(coarse)), make([]float32, len(fine)), make([]float32, len(weights))}
-		m.down(got[0], fine, weights)
-		m.up(got[1], coarse, weights)
-		m.wgrad(got[2], fine, coarse)
+		m.convolve(got[0], fine, weights)
+		m.convolveTransposed(got[1], coarse, weights)
+		m.weightGrad(got[2], fine, coarse)
 		for i, sums := range want {
 			var wrong, size float64
 			for j, v := range sums {
@@ -239,8 +239,8 @@ func BenchmarkWinograd(b *testing.B) {
 			b.Fatal(err)
 		}
 		fine, coarse, weights := w.operands()
-		columns := w.columns(NewWorkspace())
-		m := w.winograd(NewWorkspace())
+		columns := w.columnScratch(NewWorkspace())
+		m := w.asWinograd(NewWorkspace())
 		flops := 2 * float64(len(coarse)) * float64(w.taps())
 		bench := func(name string, f func()) {
 			b.Run(fmt.Sprintf("%dx%[1]d/%d/%s", l.kernel, l.size, name), func(b *testing.B) {
@@ -250,15 +250,15 @@ func BenchmarkWinograd(b *testing.B) {
 				b.ReportMetric(flops*float64(b.N)/b.Elapsed().Seconds()/1e9, "GFLOP/s")
 			})
 		}
-		bench("down/minimal", func() { m.down(coarse, fine, weights) })
+		bench("down/minimal", func() { m.convolve(coarse, fine, weights) })
 		bench("down/columns", func() {
-			w.eachChunk(fine, columns, func(lo, hi int, columns []float32) { w.downColumns(coarse, columns, weights, lo, hi) })
+			w.eachChunk(fine, columns, func(lo, hi int, columns []float32) { w.convolveColumns(coarse, columns, weights, lo, hi) })
 		})
-		bench("up/minimal", func() { m.up(fine, coarse, weights) })
-		bench("up/columns", func() { w.upColumns(fine, coarse, weights, columns) })
-		bench("wgrad/minimal", func() { m.wgrad(weights, fine, coarse) })
+		bench("up/minimal", func() { m.convolveTransposed(fine, coarse, weights) })
+		bench("up/columns", func() { w.convolveTransposedColumns(fine, coarse, weights, columns) })
+		bench("wgrad/minimal", func() { m.weightGrad(weights, fine, coarse) })
 		bench("wgrad/columns", func() {
-			w.eachChunk(fine, columns, func(lo, hi int, columns []float32) { w.wgradColumns(weights, columns, coarse, lo, hi) })
+			w.eachChunk(fine, columns, func(lo, hi int, columns []float32) { w.weightGradColumns(weights, columns, coarse, lo, hi) })
 		})
 	}
 }

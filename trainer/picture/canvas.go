@@ -88,8 +88,8 @@ func Heat(v float64) color.RGBA {
 }
 
 // Ink returns the colour, black or white, that is readable on a background.
-func Ink(ground color.RGBA) color.RGBA {
-	if 299*int(ground.R)+587*int(ground.G)+114*int(ground.B) > 128*1000 {
+func Ink(background color.RGBA) color.RGBA {
+	if 299*int(background.R)+587*int(background.G)+114*int(background.B) > 128*1000 {
 		return Black
 	}
 	return White

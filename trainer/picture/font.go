@@ -3,8 +3,8 @@ package picture
 // alphabet has the characters of font, in the same order.
 const alphabet = ` 0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ-_.,:%/+()=<>`
 
-// box is drawn for every other character.
-var box = [LetterHeight]string{"#####", "#   #", "#   #", "#   #", "#   #", "#   #", "#####"}
+// fallbackGlyph is drawn for every other character.
+var fallbackGlyph = [LetterHeight]string{"#####", "#   #", "#   #", "#   #", "#   #", "#   #", "#####"}
 
 // font are letters of five by seven dots, drawn for this package.
 var font = [...][LetterHeight]string{

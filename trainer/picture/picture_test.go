@@ -68,7 +68,7 @@ func TestText(t *testing.T) {
 	if len(alphabet) != len(font) {
 		t.Fatalf("%d characters, %d letters", len(alphabet), len(font))
 	}
-	seen := map[[LetterHeight]string]byte{box: '?'}
+	seen := map[[LetterHeight]string]byte{fallbackGlyph: '?'}
 	for i, letter := range font {
 		if other, ok := seen[letter]; ok {
 			t.Errorf("%q looks like %q", alphabet[i], other)

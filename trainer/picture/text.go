@@ -18,22 +18,22 @@ func Width(text string) int { return max(0, len(text)*advance-1) }
 // Text draws a label in capitals, with its top left corner at x and y. A character that the font
 // lacks is drawn as a box.
 func (c *Canvas) Text(x, y int, text string, colour color.RGBA) {
-	c.letters(text, func(along, down int) { c.rgba.SetRGBA(x+along, y+down, colour) })
+	c.forEachTextPixel(text, func(along, down int) { c.rgba.SetRGBA(x+along, y+down, colour) })
 }
 
 // TextUp draws a label that reads upwards, with its lower left corner at x and y. The letters take
 // LetterHeight pixels to the right of x.
 func (c *Canvas) TextUp(x, y int, text string, colour color.RGBA) {
-	c.letters(text, func(along, down int) { c.rgba.SetRGBA(x+down, y-along, colour) })
+	c.forEachTextPixel(text, func(along, down int) { c.rgba.SetRGBA(x+down, y-along, colour) })
 }
 
-// letters calls dot for each pixel of a label, with the distances along the line and down from its
+// forEachTextPixel calls dot for each pixel of a label, with the distances along the line and down from its
 // top.
-func (c *Canvas) letters(text string, dot func(along, down int)) {
+func (c *Canvas) forEachTextPixel(text string, dot func(along, down int)) {
 	for i, ch := range []byte(strings.ToUpper(text)) {
 		at := strings.IndexByte(alphabet, ch)
 		for row := range LetterHeight {
-			bits := box[row]
+			bits := fallbackGlyph[row]
 			if at >= 0 {
 				bits = font[at][row]
 			}

@@ -37,7 +37,7 @@ func CheckpointsAfter(report []byte, number int64) (n int) {
 		number--
 		if number < 0 && bytes.Contains(line, []byte(`"checkpoint"`)) {
 			fields, _ := DecodeObject(bytes.TrimSpace(line)) // a line that is no object has no keys
-			if _, is := parseCheckpoint(fields); is {
+			if _, ok := parseCheckpoint(fields); ok {
 				n++
 			}
 		}
@@ -54,7 +54,7 @@ type CheckpointReader struct {
 
 	lines  *Lines
 	count  int64
-	epochs counter
+	epochs stepCounter
 }
 
 // NewCheckpointReader returns a reader of the file at path from an offset on. A line must
@@ -84,8 +84,8 @@ func (r *CheckpointReader) Last() (last Checkpoint, ok bool, err error) {
 		if err != nil {
 			continue // the reader of the points reports the bad line
 		}
-		name, is := parseCheckpoint(fields)
-		if !is || (r.Named && name == WholeFolder) {
+		name, isCheckpoint := parseCheckpoint(fields)
+		if !isCheckpoint || (r.Named && name == WholeFolder) {
 			continue
 		}
 		r.Named = name != WholeFolder
@@ -129,9 +129,9 @@ func AppendPrinted(b []byte, p Point) []byte {
 	return append(b, "}\n"...)
 }
 
-// parseWorkers returns the metrics of a line that the worker wrote, under the key printed or logged; nil for any
+// parseWorkerMetrics returns the metrics of a line that the worker wrote, under the key printed or logged; nil for any
 // other line.
-func parseWorkers(fields map[string]json.RawMessage, key string) (metrics map[string]json.RawMessage) {
+func parseWorkerMetrics(fields map[string]json.RawMessage, key string) (metrics map[string]json.RawMessage) {
 	raw := fields[key]
 	if len(raw) == 0 || raw[0] != '{' || json.Unmarshal(raw, &metrics) != nil {
 		return nil // a number is a metric with the name of the key
@@ -148,7 +148,7 @@ func (s *Session) Checkpoint(name string, step int64) error {
 	b := append([]byte(`{"checkpoint":`), appendString(nil, name)...)
 	b = append(b, `,"step":`...)
 	b = strconv.AppendInt(b, step, 10)
-	return s.append(append(b, "}\n"...))
+	return s.appendLine(append(b, "}\n"...))
 }
 
 // Reported says whether the report file already has lines from before the checkpoint from

@@ -52,8 +52,8 @@ func TestCheckpointLinesAreNoPoints(t *testing.T) {
 
 // The worker's line for the whole directory may come just behind the program's own line, and must not hide it.
 func TestANamedCheckpointWinsOverTheWholeFolder(t *testing.T) {
-	const folder, named = `{"checkpoint": "."}` + "\n", `{"checkpoint": "a", "step": 7}` + "\n"
-	for lines, want := range map[string]string{folder + folder: ".", folder + named: "a", named + folder: "a"} {
+	const wholeDir, named = `{"checkpoint": "."}` + "\n", `{"checkpoint": "a", "step": 7}` + "\n"
+	for lines, want := range map[string]string{wholeDir + wholeDir: ".", wholeDir + named: "a", named + wholeDir: "a"} {
 		path := filepath.Join(t.TempDir(), "report")
 		if err := os.WriteFile(path, []byte(lines), 0o600); err != nil {
 			t.Fatal(err)

@@ -10,10 +10,10 @@ import (
 // there.
 var byteOrderMark = []byte("\ufeff")
 
-// plainBytes returns a line as UTF-8, without a byte-order mark. PowerShell writes UTF-16.
+// toUTF8 returns a line as UTF-8, without a byte-order mark. PowerShell writes UTF-16.
 // Such a line was split at the byte of the line feed, so it may begin or end with the other
 // half of that character.
-func plainBytes(line []byte) []byte {
+func toUTF8(line []byte) []byte {
 	if len(line) == 0 {
 		return line
 	}

@@ -56,7 +56,7 @@ var (
 	ErrSpec = errors.New("invalid parameters")
 )
 
-func knownClass(c string) bool {
+func isKnownClass(c string) bool {
 	switch c {
 	case ClassOK, ClassDiverged, ClassOOM, ClassSpec, ClassExit, ClassStopped:
 		return true

@@ -22,15 +22,15 @@ var errLineTooLong = fmt.Errorf("line longer than %d MiB", MaxLine>>20)
 // Lines follows a file that another process appends to, and returns it line by line, as UTF-8. It
 // reads only when Next is called: it starts no goroutine and does not block.
 type Lines struct {
-	path   string
-	ends   string                // the characters that end a line
-	pieces bool                  // whether a long line is returned in pieces, rather than skipped if it exceeds MaxLine
-	split  func(line []byte) int // see SplitAt; may be nil
+	path            string
+	terminators     string                // the characters that end a line
+	splitsLongLines bool                  // whether a long line is returned in pieces, rather than skipped if it exceeds MaxLine
+	split           func(line []byte) int // see SplitAt; may be nil
 
-	stream io.Reader // read instead of a file at path; nil for none
-	file   *os.File  // nil until the file exists
-	buf    []byte    // read, but not returned yet
-	seen   int       // length of the part of buf that has no line ending
+	stream       io.Reader // read instead of a file at path; nil for none
+	file         *os.File  // nil until the file exists
+	buf          []byte    // read, but not returned yet
+	scannedBytes int       // length of the part of buf that has no line ending
 	// offset is where the next line begins. It does not move while a line that is too long is
 	// being skipped. So a reader that continues from a saved position skips the whole line
 	// again.
@@ -45,7 +45,7 @@ type Lines struct {
 }
 
 func newLines(path, ends string, offset int64) *Lines {
-	return &Lines{path: path, ends: ends, offset: offset, pos: offset, limit: -1}
+	return &Lines{path: path, terminators: ends, offset: offset, pos: offset, limit: -1}
 }
 
 // PrintedLines follows a file with a program's output, from an offset on. The file need not exist
@@ -53,7 +53,7 @@ func newLines(path, ends string, offset int64) *Lines {
 // additional empty line, which does no harm. A very long line is returned in pieces.
 func PrintedLines(path string, offset int64) *Lines {
 	l := newLines(path, "\r\n", offset)
-	l.pieces = true
+	l.splitsLongLines = true
 	return l
 }
 
@@ -70,26 +70,26 @@ func StreamedLines(r io.Reader) *Lines {
 // truncated or replaced, and that this line is the first of the new file.
 func (l *Lines) Next() (line []byte, restarted bool, err error) {
 	for {
-		i := indexAny(l.buf[l.seen:], l.ends)
-		isLong := l.seen+i >= maxPiece || (i < 0 && len(l.buf) >= maxPiece)
-		if l.pieces && isLong {
-			line, err := l.take(pieceOf(l.buf[:maxPiece]), 0)
+		i := indexAny(l.buf[l.scannedBytes:], l.terminators)
+		isLong := l.scannedBytes+i >= maxPiece || (i < 0 && len(l.buf) >= maxPiece)
+		if l.splitsLongLines && isLong {
+			line, err := l.consume(firstPieceLength(l.buf[:maxPiece]), 0)
 			return line, restarted, err
 		}
 		if i >= 0 {
-			line, err := l.takeLine(l.seen+i, 1)
+			line, err := l.consumeLine(l.scannedBytes+i, 1)
 			return line, restarted, err
 		}
-		l.seen = len(l.buf)
+		l.scannedBytes = len(l.buf)
 		if len(l.buf) > MaxLine {
 			l.keepHead(l.buf)
 			l.skipping = true
-			l.buf, l.seen = l.buf[:0], 0
+			l.buf, l.scannedBytes = l.buf[:0], 0
 		}
-		again, err := l.fill()
+		again, err := l.fillBuffer()
 		restarted = restarted || again
 		if errors.Is(err, io.EOF) && l.final && (len(l.buf) > 0 || l.skipping) {
-			line, err := l.takeLine(len(l.buf), 0)
+			line, err := l.consumeLine(len(l.buf), 0)
 			return line, restarted, err
 		}
 		if err != nil {
@@ -116,8 +116,8 @@ func indexAny(b []byte, chars string) int {
 	return -1
 }
 
-// pieceOf returns the length of the first piece of a long line. A piece ends between words.
-func pieceOf(b []byte) int {
+// firstPieceLength returns the length of the first piece of a long line. A piece ends between words.
+func firstPieceLength(b []byte) int {
 	if i := bytes.LastIndexAny(b[len(b)/2:], " \t,;|"); i >= 0 {
 		return len(b)/2 + i + 1
 	}
@@ -127,28 +127,28 @@ func pieceOf(b []byte) int {
 // SplitAt makes Next end a line early, at the offset that split returns for the complete line, unless that is 0. The rest is the next line.
 func (l *Lines) SplitAt(split func(line []byte) int) { l.split = split }
 
-// takeLine is take for a complete line, of which it may take only a part.
-func (l *Lines) takeLine(n, end int) ([]byte, error) {
+// consumeLine is take for a complete line, of which it may take only a part.
+func (l *Lines) consumeLine(n, end int) ([]byte, error) {
 	if l.split != nil && !l.skipping {
 		if at := l.split(l.buf[:n:n]); at > 0 {
-			return l.take(at, 0)
+			return l.consume(at, 0)
 		}
 	}
-	return l.take(n, end)
+	return l.consume(n, end)
 }
 
-// take returns the first n bytes of buf as a line, and drops the line ending of end bytes
+// consume returns the first n bytes of buf as a line, and drops the line ending of end bytes
 // behind it.
-func (l *Lines) take(n, end int) ([]byte, error) {
+func (l *Lines) consume(n, end int) ([]byte, error) {
 	line := l.buf[:n:n]
-	l.buf, l.seen = l.buf[n+end:], 0
+	l.buf, l.scannedBytes = l.buf[n+end:], 0
 	l.offset = l.pos - int64(len(l.buf))
 	if l.skipping || n > MaxLine {
 		l.keepHead(line)
 		l.skipping = false
 		return nil, errLineTooLong
 	}
-	return plainBytes(line), nil
+	return toUTF8(line), nil
 }
 
 // keepHead keeps the beginning of a line that is too long, unless part is a later part of that line.
@@ -158,9 +158,9 @@ func (l *Lines) keepHead(part []byte) {
 	}
 }
 
-// fill reads more into buf. It returns io.EOF at the end of the file. It returns true if it
+// fillBuffer reads more into buf. It returns io.EOF at the end of the file. It returns true if it
 // starts again, because the file was truncated or replaced.
-func (l *Lines) fill() (restarted bool, err error) {
+func (l *Lines) fillBuffer() (restarted bool, err error) {
 	if l.file == nil && l.stream == nil {
 		f, err := os.Open(l.path)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -194,21 +194,21 @@ func (l *Lines) fill() (restarted bool, err error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return false, fmt.Errorf("follow %s: %w", l.path, err)
 	}
-	if l.limit >= 0 || l.stream != nil || !l.replaced() {
+	if l.limit >= 0 || l.stream != nil || !l.isFileReplaced() {
 		return false, io.EOF
 	}
 	_ = l.file.Close() // opened for reading: nothing to lose
 	l.file = nil
 	l.buf = nil
-	l.seen = 0
+	l.scannedBytes = 0
 	l.skipping = false
 	l.offset, l.pos = 0, 0
 	return true, nil
 }
 
-// replaced reports whether the path names another file than the open one, or whether the file
+// isFileReplaced reports whether the path names another file than the open one, or whether the file
 // is shorter than what was read of it.
-func (l *Lines) replaced() bool {
+func (l *Lines) isFileReplaced() bool {
 	now, err := os.Stat(l.path)
 	if err != nil {
 		return false // removed, or unreachable for the moment: keep the open file

@@ -40,10 +40,10 @@ type Position struct {
 	// Suggested has the objects of the key suggest so far, one per line.
 	Suggested string `json:"suggested,omitempty"`
 	// Page is the state that earlier lines leave for later ones.
-	Page page `json:"page,omitzero"`
+	Page parserState `json:"page,omitzero"`
 }
 
-type page struct {
+type parserState struct {
 	// Fractions says that epochs have fractions.
 	Fractions bool `json:"fractions,omitempty"`
 }

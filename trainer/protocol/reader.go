@@ -11,11 +11,11 @@ import (
 // Reader follows a report file while a trainer appends to it. It reads only when its
 // methods are called, and starts no goroutine. It is not safe for concurrent use.
 type Reader struct {
-	lines     *Lines
-	line      int64
-	skipped   int64
-	count     counter
-	suggested string
+	lines        *Lines
+	line         int64
+	skippedLines int64
+	count        stepCounter
+	suggestions  string
 }
 
 // maxSuggested bounds the suggestions of an attempt, which are sent in one message.
@@ -25,11 +25,11 @@ const maxSuggested = 1 << 20
 // need not exist yet.
 func NewReader(path string, from Position) *Reader {
 	return &Reader{
-		lines:     newLines(path, "\n", from.Offset),
-		line:      from.Line,
-		skipped:   from.Skipped,
-		suggested: from.Suggested,
-		count:     counter{maps.Clone(from.Steps), from.Page.Fractions},
+		lines:        newLines(path, "\n", from.Offset),
+		line:         from.Line,
+		skippedLines: from.Skipped,
+		suggestions:  from.Suggested,
+		count:        stepCounter{maps.Clone(from.Steps), from.Page.Fractions},
 	}
 }
 
@@ -55,19 +55,19 @@ func (r *Reader) Next() (Record, error) {
 			rec, err = parseRecord(line, &r.count)
 		}
 		if err != nil {
-			r.skipped++
+			r.skippedLines++
 			rec = Record{Warning: fmt.Sprintf("skipped: %v", err)}
 		}
 		if errors.Is(err, errLineTooLong) {
-			rec.End, rec.Error = truncatedEnd(r.lines.head)
+			rec.End, rec.Error = parseTruncatedEnd(r.lines.head)
 			if rec.End != nil || rec.Error != "" {
 				rec.Warning = fmt.Sprintf("truncated: %v", err)
 			}
 		}
-		if rec.Suggest != "" && len(r.suggested)+len(rec.Suggest) >= maxSuggested {
+		if rec.Suggest != "" && len(r.suggestions)+len(rec.Suggest) >= maxSuggested {
 			rec.Warning = fmt.Sprintf("the parameter is not recorded, because the trial's suggestions exceed %d bytes", maxSuggested)
 		} else if rec.Suggest != "" {
-			r.suggested += rec.Suggest + "\n"
+			r.suggestions += rec.Suggest + "\n"
 		}
 		if rec.Warning != "" {
 			rec.Warning = fmt.Sprintf("report line %d: %s", r.line, rec.Warning)
@@ -77,11 +77,11 @@ func (r *Reader) Next() (Record, error) {
 	}
 }
 
-// truncatedEnd returns the end and the error in the beginning of a line that is cut off within their message.
-func truncatedEnd(head []byte) (end *End, errText string) {
+// parseTruncatedEnd returns the end and the error in the beginning of a line that is cut off within their message.
+func parseTruncatedEnd(head []byte) (end *End, errText string) {
 	for cut := range min(len(head), len(`\u0000`)) { // the cut may be within an escape sequence
 		for _, closing := range []string{`"}`, `"}}`} {
-			if rec, err := parseRecord(slices.Concat(head[:len(head)-cut], []byte(closing)), new(counter)); err == nil {
+			if rec, err := parseRecord(slices.Concat(head[:len(head)-cut], []byte(closing)), new(stepCounter)); err == nil {
 				return rec.End, rec.Error
 			}
 		}
@@ -100,8 +100,8 @@ func (r *Reader) Until(offset int64) { r.lines.Until(offset) }
 // returned last.
 func (r *Reader) Position() Position {
 	return Position{
-		Offset: r.lines.offset, Line: r.line, Skipped: r.skipped, Steps: maps.Clone(r.count.Steps),
-		Page: page{Fractions: r.count.fractions}, Suggested: r.suggested,
+		Offset: r.lines.offset, Line: r.line, Skipped: r.skippedLines, Steps: maps.Clone(r.count.Steps),
+		Page: parserState{Fractions: r.count.hasFractionalEpochs}, Suggested: r.suggestions,
 	}
 }
 

@@ -60,7 +60,7 @@ const MaxName = 256
 var errNotRecord = errors.New("no metric, progress, checkpoint, end or error in it")
 
 // parseRecord parses one line. It returns an error if no part of the line could be used.
-func parseRecord(line []byte, count *counter) (Record, error) {
+func parseRecord(line []byte, count *stepCounter) (Record, error) {
 	fields, err := DecodeObject(line)
 	if err != nil {
 		return Record{}, err
@@ -107,7 +107,7 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 	_, checkpoint := parseCheckpoint(fields)
 	understood = understood || checkpoint
 	if checkpoint {
-		r.Resumed, r.Memory = string(fields[resumedKey]) == "true", stringIn(fields[memoryKey])
+		r.Resumed, r.Memory = string(fields[resumedKey]) == "true", stringOrEmpty(fields[memoryKey])
 		if raw, has := fields[continuedKey]; has {
 			r.Length, r.Continued = rawInteger(raw)
 		}
@@ -121,16 +121,16 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 		if err := json.Unmarshal(raw, &values); err != nil {
 			warnings = append(warnings, "metrics is not an object")
 		}
-	} else if printed := parseWorkers(fields, "printed"); printed != nil {
+	} else if printed := parseWorkerMetrics(fields, "printed"); printed != nil {
 		flat = false
 		understood = true
 		r.Printed = true
-		values, count = printed, new(counter) // reported points have a counter of their own
-	} else if logged := parseWorkers(fields, "logged"); logged != nil {
+		values, count = printed, new(stepCounter) // reported points have a counter of their own
+	} else if logged := parseWorkerMetrics(fields, "logged"); logged != nil {
 		flat = false
 		understood = true
 		r.Logged = true
-		values, count = logged, new(counter)
+		values, count = logged, new(stepCounter)
 	}
 
 	step, known, bad := count.stepOf(fields)
@@ -172,7 +172,7 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 func metricNames(values map[string]json.RawMessage, flat, hasCheckpoint bool) []string {
 	names := make([]string, 0, len(values))
 	for name := range values {
-		isProtocolKey := reserved(name) || (hasCheckpoint && name == "checkpoint")
+		isProtocolKey := isReservedKey(name) || (hasCheckpoint && name == "checkpoint")
 		if !flat || !isProtocolKey {
 			names = append(names, name)
 		}
@@ -211,7 +211,7 @@ func flatten(values map[string]json.RawMessage, flat bool) map[string]json.RawMe
 	for range maxNesting {
 		var objects []string
 		for name, raw := range values {
-			if len(raw) > 0 && raw[0] == '{' && (!flat || !reserved(name)) {
+			if len(raw) > 0 && raw[0] == '{' && (!flat || !isReservedKey(name)) {
 				objects = append(objects, name)
 			}
 		}
@@ -235,7 +235,7 @@ func flatten(values map[string]json.RawMessage, flat bool) map[string]json.RawMe
 	return values
 }
 
-func reserved(name string) bool {
+func isReservedKey(name string) bool {
 	switch name {
 	case "step", "epoch", "time", "timestamp", "progress":
 		return true
@@ -243,17 +243,17 @@ func reserved(name string) bool {
 	return strings.HasPrefix(name, "_")
 }
 
-// counter numbers the points of a report.
-type counter struct {
+// stepCounter numbers the points of a report.
+type stepCounter struct {
 	Steps
-	// fractions says that epochs have fractions. Then integral epochs are not steps
+	// hasFractionalEpochs says that epochs have fractions. Then integral epochs are not steps
 	// either.
-	fractions bool
+	hasFractionalEpochs bool
 }
 
 // stepOf returns the line's step. A fractional epoch is common and is not a step. A
 // fractional step is a mistake worth a warning.
-func (c *counter) stepOf(fields map[string]json.RawMessage) (step int64, known, bad bool) {
+func (c *stepCounter) stepOf(fields map[string]json.RawMessage) (step int64, known, bad bool) {
 	if raw, ok := fields["step"]; ok && !isNull(raw) {
 		v, ok := rawInteger(raw)
 		return v, ok, !ok
@@ -261,9 +261,9 @@ func (c *counter) stepOf(fields map[string]json.RawMessage) (step int64, known, 
 	if raw, ok := fields["epoch"]; ok {
 		v, ok := rawInteger(raw)
 		if _, number := rawNumber(raw); number && !ok {
-			c.fractions = true
+			c.hasFractionalEpochs = true
 		}
-		return v, ok && !c.fractions, false
+		return v, ok && !c.hasFractionalEpochs, false
 	}
 	return 0, false, false
 }
@@ -311,7 +311,7 @@ func parseEnd(raw json.RawMessage) (end *End, warning string) {
 			return nil, "end must be an object with class and message, or only a class"
 		}
 	}
-	if !knownClass(e.Class) {
+	if !isKnownClass(e.Class) {
 		warning = fmt.Sprintf("unknown end class %.40q, treated as %q", e.Class, ClassExit)
 		e.Class = ClassExit
 	}

@@ -53,7 +53,7 @@ func statedPlace(fields map[string]json.RawMessage, step int64, hasStep bool) Pl
 		place.Step = float64(step)
 	}
 	if raw, has := fields["epoch"]; has {
-		if epoch, is := rawNumber(raw); is && epoch >= 0 {
+		if epoch, ok := rawNumber(raw); ok && epoch >= 0 {
 			place.Epoch = epoch
 		}
 	}
@@ -67,53 +67,53 @@ func WithPlace(lines []byte, p Place) []byte {
 	}
 	value := strconv.AppendFloat([]byte{'['}, p.Epoch, 'g', -1, 64)
 	value = strconv.AppendFloat(append(value, ','), p.Step, 'g', -1, 64)
-	return withKey(lines, placeKey, append(value, ']'))
+	return addKeyToLastLine(lines, placeKey, append(value, ']'))
 }
 
 // WithDirectory adds the path of the checkpoint directory to the last of a report's lines, which names a checkpoint.
 func WithDirectory(lines []byte, dir string) []byte {
-	return withKey(lines, directoryKey, appendString(nil, dir))
+	return addKeyToLastLine(lines, directoryKey, appendString(nil, dir))
 }
 
 // WithResumed marks the last of a report's lines as the end of what an attempt inherits; see [Record.Resumed].
-func WithResumed(lines []byte) []byte { return withKey(lines, resumedKey, []byte("true")) }
+func WithResumed(lines []byte) []byte { return addKeyToLastLine(lines, resumedKey, []byte("true")) }
 
 // WithContinued marks the last of a report's lines as the end of the trial that another one continues; see [Record.Continued].
 func WithContinued(lines []byte, length int64) []byte {
-	return withKey(lines, continuedKey, strconv.AppendInt(nil, length, 10))
+	return addKeyToLastLine(lines, continuedKey, strconv.AppendInt(nil, length, 10))
 }
 
 // WithLengths adds the parameters that may be the training's length to the last of a report's lines.
 func WithLengths(lines []byte, params map[string]int64) []byte {
 	value, _ := json.Marshal(params) // integers cannot fail
-	return withJSON(lines, lengthsKey, value)
+	return addJSONToLastLine(lines, lengthsKey, value)
 }
 
 // Lengths returns the parameters that [WithLengths] added.
 func Lengths(lines []byte) (params map[string]int64) {
-	_ = json.Unmarshal([]byte(stringIn(lastField(lines, lengthsKey))), &params) // released workers added none
+	_ = json.Unmarshal([]byte(stringOrEmpty(fieldOfLastLine(lines, lengthsKey))), &params) // released workers added none
 	return params
 }
 
 // Directory returns the path that [WithDirectory] added to the last of a report's lines; empty for none.
-func Directory(lines []byte) string { return stringIn(lastField(lines, directoryKey)) }
+func Directory(lines []byte) string { return stringOrEmpty(fieldOfLastLine(lines, directoryKey)) }
 
 // WithMemory adds a JSON value to the last of a report's lines; see [Record.Memory].
-func WithMemory(lines, value []byte) []byte { return withJSON(lines, memoryKey, value) }
+func WithMemory(lines, value []byte) []byte { return addJSONToLastLine(lines, memoryKey, value) }
 
 // WithTraining adds a JSON value to the last of a report's lines. It describes the training for an attempt that resumes it.
-func WithTraining(lines, value []byte) []byte { return withJSON(lines, trainingKey, value) }
+func WithTraining(lines, value []byte) []byte { return addJSONToLastLine(lines, trainingKey, value) }
 
 // Training returns the value that [WithTraining] added; empty for none.
-func Training(lines []byte) []byte { return []byte(stringIn(lastField(lines, trainingKey))) }
+func Training(lines []byte) []byte { return []byte(stringOrEmpty(fieldOfLastLine(lines, trainingKey))) }
 
-// withJSON adds a JSON value as a string. Released workers might take the numbers in a nested object for metrics.
-func withJSON(lines []byte, key string, value []byte) []byte {
-	return withKey(lines, key, appendString(nil, string(value)))
+// addJSONToLastLine adds a JSON value as a string. Released workers might take the numbers in a nested object for metrics.
+func addJSONToLastLine(lines []byte, key string, value []byte) []byte {
+	return addKeyToLastLine(lines, key, appendString(nil, string(value)))
 }
 
-// stringIn returns a JSON string; empty for any other value.
-func stringIn(raw json.RawMessage) (s string) {
+// stringOrEmpty returns a JSON string; empty for any other value.
+func stringOrEmpty(raw json.RawMessage) (s string) {
 	if len(raw) == 0 || json.Unmarshal(raw, &s) != nil {
 		return ""
 	}
@@ -125,17 +125,17 @@ func BeforeLastLine(report, lines []byte) []byte {
 	return slices.Insert(report, bytes.LastIndexByte(bytes.TrimRight(report, "\n"), '\n')+1, lines...)
 }
 
-// lastField returns the value of a key on the last line; nil for none.
-func lastField(lines []byte, key string) json.RawMessage {
+// fieldOfLastLine returns the value of a key on the last line; nil for none.
+func fieldOfLastLine(lines []byte, key string) json.RawMessage {
 	lines = bytes.TrimSpace(lines)
 	fields, _ := DecodeObject(lines[bytes.LastIndexByte(lines, '\n')+1:]) // a line that is no object has no keys
 	return fields[key]
 }
 
-// withKey adds a key to the object on the last line. It reuses the memory of lines.
-func withKey(lines []byte, key string, value []byte) []byte {
-	open, is := bytes.CutSuffix(bytes.TrimRight(lines, " \r\n"), []byte("}"))
-	if !is {
+// addKeyToLastLine adds a key to the object on the last line. It reuses the memory of lines.
+func addKeyToLastLine(lines []byte, key string, value []byte) []byte {
+	open, ok := bytes.CutSuffix(bytes.TrimRight(lines, " \r\n"), []byte("}"))
+	if !ok {
 		return lines // a report in UTF-16
 	}
 	return append(open, slices.Concat([]byte(`,"`+key+`":`), value, []byte("}\n"))...)

@@ -34,10 +34,10 @@ type Session struct {
 	HasSeed       bool   // whether the parameters have a seed
 	Adjusted      bool   // whether the checkpoint may come from other parameter values
 
-	mu     sync.Mutex
-	file   *os.File  // the report file once something was written
-	broken bool      // the last write may have left half a line
-	out    io.Writer // for Print, and for metrics when run by hand
+	mu             sync.Mutex
+	file           *os.File  // the report file once something was written
+	hasPartialLine bool      // the last write may have left half a line
+	out            io.Writer // for Print, and for metrics when run by hand
 }
 
 // FromEnv returns the session that the environment describes. Without SWATH_REPORT, the
@@ -168,7 +168,7 @@ func (s *Session) Report(step int64, metrics map[string]float64) error {
 		b = append(b, ':')
 		b = appendValue(b, metrics[name])
 	}
-	return s.append(append(b, "}}\n"...))
+	return s.appendLine(append(b, "}}\n"...))
 }
 
 // Print prints the metrics on standard output as "step=3 loss=0.31" instead of reporting
@@ -195,12 +195,12 @@ func (s *Session) Progress(fraction float64, step int64) error {
 	b := strconv.AppendFloat([]byte(`{"progress":`), min(max(fraction, 0), 1), 'g', -1, 64)
 	b = append(b, `,"step":`...)
 	b = strconv.AppendInt(b, step, 10)
-	return s.append(append(b, "}\n"...))
+	return s.appendLine(append(b, "}\n"...))
 }
 
 // End reports how the trainer is about to end; class is one of the Class constants.
 func (s *Session) End(class, message string) error {
-	if !knownClass(class) {
+	if !isKnownClass(class) {
 		return fmt.Errorf("report the end: unknown class %q", class)
 	}
 	if s.ReportPath == "" {
@@ -209,7 +209,7 @@ func (s *Session) End(class, message string) error {
 	b := append([]byte(`{"end":{"class":`), appendString(nil, class)...)
 	b = append(b, `,"message":`...)
 	b = appendString(b, message)
-	return s.append(append(b, "}}\n"...))
+	return s.appendLine(append(b, "}}\n"...))
 }
 
 // Finish reports the end that the error means, closes the session and returns the exit
@@ -252,8 +252,8 @@ func (s *Session) Close() error {
 	return nil
 }
 
-// append writes one line to the report file in one call.
-func (s *Session) append(line []byte) error {
+// appendLine writes one line to the report file in one call.
+func (s *Session) appendLine(line []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.file == nil {
@@ -263,11 +263,11 @@ func (s *Session) append(line []byte) error {
 		}
 		s.file = f
 	}
-	if s.broken { // end the half line, so that the next line is not lost with it
+	if s.hasPartialLine { // end the half line, so that the next line is not lost with it
 		line = append([]byte{'\n'}, line...)
 	}
 	_, err := s.file.Write(line)
-	s.broken = err != nil
+	s.hasPartialLine = err != nil
 	if err != nil {
 		return fmt.Errorf("write to the report file: %w", err)
 	}

@@ -57,8 +57,8 @@ func className(classes []string, label int) string {
 	return "label " + strconv.Itoa(label)
 }
 
-// spreadsheetText keeps a spreadsheet from evaluating a class name such as +ve. It matches sweeps.SpreadsheetText, which trainers cannot import.
-func spreadsheetText(name string) string {
+// escapeForSpreadsheet keeps a spreadsheet from evaluating a class name such as +ve. It matches sweeps.SpreadsheetText, which trainers cannot import.
+func escapeForSpreadsheet(name string) string {
 	if _, err := strconv.ParseFloat(name, 64); err != nil && len(name) > 1 && strings.ContainsRune("=+-@\t\r", rune(name[0])) {
 		return "'" + name
 	}
@@ -75,13 +75,13 @@ func writeConfusion(path string, classes []string, counts [][]int) (err error) {
 	w := csv.NewWriter(f)
 	row := []string{"true \\ predicted"}
 	for predicted := range counts[0] {
-		row = append(row, spreadsheetText(className(classes, predicted)))
+		row = append(row, escapeForSpreadsheet(className(classes, predicted)))
 	}
 	if err := w.Write(row); err != nil {
 		return err
 	}
 	for label, predictions := range counts {
-		row = append(row[:0], spreadsheetText(classes[label]))
+		row = append(row[:0], escapeForSpreadsheet(classes[label]))
 		for _, n := range predictions {
 			row = append(row, strconv.Itoa(n))
 		}
@@ -153,7 +153,7 @@ func drawConfusion(classes []string, test *evaluation) *picture.Canvas {
 // the map's largest value.
 func drawAttention(m *Model, d *data.Dataset) (*picture.Canvas, error) {
 	c := &m.Config
-	idx := someOfEachClass(d, min(attentionImages, c.BatchSize))
+	idx := balancedTestIndices(d, min(attentionImages, c.BatchSize))
 	if err := m.EvalBatch().fill(d, d.Test, idx); err != nil {
 		return nil, err
 	}
@@ -161,7 +161,7 @@ func drawAttention(m *Model, d *data.Dataset) (*picture.Canvas, error) {
 		return nil, err
 	}
 	predicted := m.predictions()
-	layers := spread(len(m.eval.layers), attentionLayers)
+	layers := evenlySpacedIndices(len(m.eval.layers), attentionLayers)
 
 	const line = picture.LetterHeight + 4
 	const row = attentionSide + 2*line + margin
@@ -180,7 +180,7 @@ func drawAttention(m *Model, d *data.Dataset) (*picture.Canvas, error) {
 		canvas.Text(margin, y+attentionSide+3, className(d.Classes, d.Test.Labels[image]), picture.Black)
 		canvas.Text(margin, y+attentionSide+3+line, "seen as "+className(d.Classes, predicted[k]), picture.Grey)
 		for i, l := range layers {
-			values := m.attention(l, k)
+			values := m.attentionMap(l, k)
 			top := slices.Max(values)
 			x := margin + (1+i)*(attentionSide+margin)
 			canvas.Text(x, y+attentionSide+3, fmt.Sprintf("top %.1f %%", 100*top), picture.Grey)
@@ -193,9 +193,9 @@ func drawAttention(m *Model, d *data.Dataset) (*picture.Canvas, error) {
 	return canvas, nil
 }
 
-// someOfEachClass returns the indices of n test images, or of all if there are fewer. It takes the first image of each
+// balancedTestIndices returns the indices of n test images, or of all if there are fewer. It takes the first image of each
 // class, then the second, and so on.
-func someOfEachClass(d *data.Dataset, n int) []int {
+func balancedTestIndices(d *data.Dataset, n int) []int {
 	byClass := make([][]int, len(d.Classes))
 	for i, label := range d.Test.Labels {
 		byClass[label] = append(byClass[label], i)
@@ -211,8 +211,8 @@ func someOfEachClass(d *data.Dataset, n int) []int {
 	return idx
 }
 
-// spread returns at most limit of the numbers 0 to n-1, evenly spread. The last number is always among them.
-func spread(n, limit int) []int {
+// evenlySpacedIndices returns at most limit of the numbers 0 to n-1, evenly spread. The last number is always among them.
+func evenlySpacedIndices(n, limit int) []int {
 	count := min(n, limit)
 	var numbers []int
 	for i := range count {

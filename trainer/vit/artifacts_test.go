@@ -123,7 +123,7 @@ func TestSpread(t *testing.T) {
 		n, limit int
 		want     []int
 	}{{3, 12, []int{0, 1, 2}}, {24, 4, []int{5, 11, 17, 23}}, {1, 1, []int{0}}} {
-		if got := spread(c.n, c.limit); !slices.Equal(got, c.want) {
+		if got := evenlySpacedIndices(c.n, c.limit); !slices.Equal(got, c.want) {
 			t.Errorf("%d of %d are %v, want %v", c.limit, c.n, got, c.want)
 		}
 	}

@@ -61,14 +61,14 @@ func (a *augmentation) apply(images []float32, idx []int, epoch int) {
 			for ch := range a.channels {
 				at := images[k*n+ch*plane:][:plane]
 				copy(source, at)
-				a.plane(at, source, flip, dx, dy, a.black[ch])
+				a.flipAndShiftPlane(at, source, flip, dx, dy, a.black[ch])
 			}
 		}
 	})
 }
 
-// plane copies src to dst, mirrored if flip is true, through a window that is shifted by dx and dy.
-func (a *augmentation) plane(dst, src []float32, flip bool, dx, dy int, black float32) {
+// flipAndShiftPlane copies src to dst, mirrored if flip is true, through a window that is shifted by dx and dy.
+func (a *augmentation) flipAndShiftPlane(dst, src []float32, flip bool, dx, dy int, black float32) {
 	for y := range a.height {
 		row := dst[y*a.width : (y+1)*a.width]
 		from := y + dy

@@ -90,7 +90,7 @@ func (c *Config) Tokens() int { return nn.Tokens(c.ImageSize, c.ImageSize, c.Pat
 // NewConfig checks a trial's parameters and returns their configuration. It opens no file.
 func NewConfig(params map[string]any) (Config, error) { return steps.Config(Trainer(), params) }
 
-func fromValues(v trainer.Values) (Config, error) {
+func configFromValues(v trainer.Values) (Config, error) {
 	c := Config{
 		Dataset:         v.String("dataset"),
 		TrainImages:     v.Int("train_images"),
@@ -120,7 +120,7 @@ func fromValues(v trainer.Values) (Config, error) {
 		Threads:         v.Int("threads"),
 		Precision:       v.String("precision"),
 	}
-	c.Channels = channels(c.Dataset)
+	c.Channels = channelCount(c.Dataset)
 	if c.EmbedDim == 0 {
 		c.EmbedDim = c.defaultEmbedDim()
 	}
@@ -134,9 +134,9 @@ func fromValues(v trainer.Values) (Config, error) {
 // experiments the library's sweeps repeat.
 func (c *Config) defaultEmbedDim() int { return c.PatchSize * c.PatchSize * c.Channels * 5 }
 
-// channels returns the number of channels of a dataset's images. It must not open the set,
+// channelCount returns the number of channels of a dataset's images. It must not open the set,
 // because the default of embed_dim depends on the number when parameters are checked.
-func channels(dataset string) int {
+func channelCount(dataset string) int {
 	if set, err := data.Known(dataset); err == nil {
 		return set.Channels
 	}
@@ -169,20 +169,20 @@ func (c *Config) check() error {
 	if c.WarmupEpochs > float64(c.Epochs) {
 		add("warmup_epochs: %v are more than the %d epochs (use at most as many)", c.WarmupEpochs, c.Epochs)
 	}
-	if len(errs) == 0 { // checkSize needs an integer number of tokens
-		errs = append(errs, c.checkSize())
+	if len(errs) == 0 { // checkFitsInMemory needs an integer number of tokens
+		errs = append(errs, c.checkFitsInMemory())
 	}
 	return trainer.Join(errs...)
 }
 
-// request returns what the configuration asks of its dataset.
-func (c *Config) request() data.Options {
+// dataOptions returns what the configuration asks of its dataset.
+func (c *Config) dataOptions() data.Options {
 	return data.Options{Train: c.TrainImages, Test: c.TestImages, Size: c.ImageSize, Crop: c.Crop}
 }
 
 // checkData returns an error for each request that the dataset cannot meet.
 func (c *Config) checkData(set data.Set) []error {
-	errs := trainer.CheckData(set, c.request(), c.BatchSize)
+	errs := trainer.CheckData(set, c.dataOptions(), c.BatchSize)
 	if err := c.checkClasses(set.Classes); err != nil {
 		errs = append(errs, err)
 	}
@@ -197,11 +197,11 @@ func (c *Config) checkClasses(classes []string) error {
 	return nil
 }
 
-// rate returns the learning rate of a step, counted from 0. During warm-up it rises
+// learningRateAt returns the learning rate of a step, counted from 0. During warm-up it rises
 // linearly, and reaches the full rate in the last of these steps. Afterwards it is
 // constant, or falls as lr·(1+cos(π·x))/2. There x runs from 0 after the warm-up to 1 after
 // the last step of the training (Loshchilov and Hutter 2017, equation 5, without restarts).
-func (c *Config) rate(step int64, perEpoch int) float64 {
+func (c *Config) learningRateAt(step int64, perEpoch int) float64 {
 	warmup := math.Round(c.WarmupEpochs * float64(perEpoch))
 	if float64(step) < warmup {
 		return c.LearningRate * (float64(step) + 1) / warmup

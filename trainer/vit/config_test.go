@@ -61,7 +61,7 @@ func TestRate(t *testing.T) {
 		params["learning_rate"], params["epochs"] = 0.2, 4
 		c := tiny(t, params)
 		for step := range int64(40) {
-			all = append(all, c.rate(step, 10))
+			all = append(all, c.learningRateAt(step, 10))
 		}
 		return all
 	}

@@ -46,13 +46,13 @@ func TestFashionMNIST(t *testing.T) {
 	}
 }
 
-// TestImageFolder trains on a directory of images of other sizes than the model's.
-func TestImageFolder(t *testing.T) {
+// TestImageDirectory trains on a directory of images of other sizes than the model's.
+func TestImageDirectory(t *testing.T) {
 	dir := t.TempDir()
 	for _, split := range []string{"train", "val"} {
 		for label, colour := range map[string]color.RGBA{"brick": {200, 60, 40, 255}, "grass": {40, 180, 50, 255}} {
-			folder := filepath.Join(dir, "pictures", split, label)
-			if err := os.MkdirAll(folder, 0o755); err != nil {
+			classDir := filepath.Join(dir, "pictures", split, label)
+			if err := os.MkdirAll(classDir, 0o755); err != nil {
 				t.Fatal(err)
 			}
 			for i := range 10 {
@@ -65,7 +65,7 @@ func TestImageFolder(t *testing.T) {
 						img.SetRGBA(x, y, colour)
 					}
 				}
-				f, err := os.Create(filepath.Join(folder, fmt.Sprint(i, ".png")))
+				f, err := os.Create(filepath.Join(classDir, fmt.Sprint(i, ".png")))
 				if err != nil {
 					t.Fatal(err)
 				}

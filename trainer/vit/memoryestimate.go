@@ -15,16 +15,16 @@ const (
 	maxMemory = 1 << 38
 )
 
-// part is something in a training that needs memory.
-type part struct {
-	param   string // the parameter with the greatest influence on it
-	what    string
-	numbers float64
-	less    string // what to reduce
+// memoryPart is something in a training that needs memory.
+type memoryPart struct {
+	param       string // the parameter with the greatest influence on it
+	description string
+	numbers     float64
+	remedy      string // what to reduce
 }
 
 // weightParts returns the parts of the model that hold weights.
-func (c *Config) weightParts() []part {
+func (c *Config) weightParts() []memoryPart {
 	e := float64(c.EmbedDim)
 	m := float64(c.MLPDim)
 	layers := float64(c.ClassTokenLayer)
@@ -33,7 +33,7 @@ func (c *Config) weightParts() []part {
 	if c.EmbedDim == c.defaultEmbedDim() {
 		embedding = "patch_size"
 	}
-	return []part{
+	return []memoryPart{
 		{"patch_size", "the embedding of patches and positions", (pixels + float64(c.Tokens()) + 2) * e, "patch_size or embed_dim"},
 		{embedding, fmt.Sprintf("attention in %d encoder layers", c.ClassTokenLayer), layers * (4*e*e + 8*e), "embed_dim, or fewer encoder_layers"},
 		{"mlp_dim", fmt.Sprintf("the MLPs of %d encoder layers", c.ClassTokenLayer), layers * (2*e*m + m + e), "mlp_dim or embed_dim, or fewer encoder_layers"},
@@ -41,21 +41,21 @@ func (c *Config) weightParts() []part {
 	}
 }
 
-// results returns a lower bound of what a batch keeps in memory for the backward pass:
+// activationPart returns a lower bound of what a batch keeps in memory for the backward pass:
 // its images and the results of the layers.
-func (c *Config) results() part {
+func (c *Config) activationPart() memoryPart {
 	e := float64(c.EmbedDim)
 	m := float64(c.MLPDim)
 	layers := float64(c.ClassTokenLayer)
 	image := float64(c.Channels * c.ImageSize * c.ImageSize)
 	// The last layer computes only keys and values for every token.
 	token := (layers-1)*(6*e+2*m) + 3*e
-	return part{"batch_size", fmt.Sprintf("a batch of %d images of %d tokens", c.BatchSize, c.Tokens()), float64(c.BatchSize) * (image + float64(c.Tokens())*token), "batch_size"}
+	return memoryPart{"batch_size", fmt.Sprintf("a batch of %d images of %d tokens", c.BatchSize, c.Tokens()), float64(c.BatchSize) * (image + float64(c.Tokens())*token), "batch_size"}
 }
 
-// checkSize returns an error for a training that could not fit into memory. It
+// checkFitsInMemory returns an error for a training that could not fit into memory. It
 // underestimates: a training that passes may still be too large for its machine.
-func (c *Config) checkSize() error {
+func (c *Config) checkFitsInMemory() error {
 	if c.EmbedDim > maxEmbedDim {
 		return fmt.Errorf("patch_size: %d makes the default embed_dim, which is patch_size * patch_size * channels * 5, %d and more than %d (use a smaller patch_size, or set embed_dim)",
 			c.PatchSize, c.EmbedDim, maxEmbedDim)
@@ -68,7 +68,7 @@ func (c *Config) checkSize() error {
 	for i := range parts {
 		parts[i].numbers *= copies
 	}
-	parts = append(parts, c.results())
+	parts = append(parts, c.activationPart())
 	all := 0.0
 	for _, p := range parts {
 		all += 4 * p.numbers
@@ -76,10 +76,10 @@ func (c *Config) checkSize() error {
 	if all <= maxMemory {
 		return nil
 	}
-	most := slices.MaxFunc(parts, func(a, b part) int { return cmp.Compare(a.numbers, b.numbers) })
-	return fmt.Errorf("%s: training would take at least %s of memory, %s of it for %s, and more than %s is refused (use a smaller %s)", most.param,
-		gib(all), gib(4*most.numbers), most.what, gib(maxMemory), most.less)
+	largest := slices.MaxFunc(parts, func(a, b memoryPart) int { return cmp.Compare(a.numbers, b.numbers) })
+	return fmt.Errorf("%s: training would take at least %s of memory, %s of it for %s, and more than %s is refused (use a smaller %s)", largest.param,
+		formatGiB(all), formatGiB(4*largest.numbers), largest.description, formatGiB(maxMemory), largest.remedy)
 }
 
-// gib formats a number of bytes in GiB.
-func gib(bytes float64) string { return fmt.Sprintf("%.0f GiB", bytes/(1<<30)) }
+// formatGiB formats a number of bytes in GiB.
+func formatGiB(bytes float64) string { return fmt.Sprintf("%.0f GiB", bytes/(1<<30)) }

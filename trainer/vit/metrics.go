@@ -7,8 +7,8 @@ import (
 	"swath/trainer"
 )
 
-// layerAccuracy returns the name of the metric of an encoder layer, counted from 1.
-func layerAccuracy(layer int) string { return fmt.Sprintf("test_accuracy_layer_%d", layer) }
+// layerAccuracyName returns the name of the metric of an encoder layer, counted from 1.
+func layerAccuracyName(layer int) string { return fmt.Sprintf("test_accuracy_layer_%d", layer) }
 
 // Metrics returns the metrics that [Train] reports.
 func Metrics() []trainer.Metric {
@@ -24,7 +24,7 @@ func Metrics() []trainer.Metric {
 			layers := cmp.Or(v.Int("class_token_layer"), v.Int("encoder_layers"))
 			var names []string
 			for l := range layers {
-				names = append(names, layerAccuracy(l+1))
+				names = append(names, layerAccuracyName(l+1))
 			}
 			return names
 		}},

@@ -48,7 +48,7 @@ func NewModelOn(d nn.Device, c Config) (*Model, error) {
 
 	var err error
 	train := nn.NewNet(m.Params, space, m.clock)
-	m.train = c.define(train)
+	m.train = c.buildNetwork(train)
 	if train.Err() == nil {
 		if m.learner.Weights, err = train.Differentiate(m.train.loss); err != nil {
 			return nil, fmt.Errorf("building the training graph: %w", err)
@@ -58,11 +58,11 @@ func NewModelOn(d nn.Device, c Config) (*Model, error) {
 		return nil, fmt.Errorf("building the training graph: %w", err)
 	}
 	eval := nn.NewNet(m.Params, space, nil)
-	m.eval = c.define(eval)
+	m.eval = c.buildNetwork(eval)
 	if m.eval.program, err = eval.Compile(); err != nil {
 		return nil, fmt.Errorf("building the evaluation graph: %w", err)
 	}
-	m.learner.Optimizer = c.solver()
+	m.learner.Optimizer = c.newOptimizer()
 	if c.ProbeLayers {
 		// This graph runs between two batches of the evaluation and must not overwrite their results. So it has
 		// memory of its own.
@@ -70,7 +70,7 @@ func NewModelOn(d nn.Device, c Config) (*Model, error) {
 		own.Device = d
 		n := nn.NewNet(m.Params, own, nil)
 		m.probe = &head{class: n.Input("class", c.BatchSize, c.EmbedDim)}
-		m.probe.logits = c.head(n, m.probe.class)
+		m.probe.logits = c.addHead(n, m.probe.class)
 		if m.probe.program, err = n.Compile(); err != nil {
 			return nil, fmt.Errorf("building the graph of the head: %w", err)
 		}
@@ -78,10 +78,10 @@ func NewModelOn(d nn.Device, c Config) (*Model, error) {
 	return m, nil
 }
 
-// define adds the Vision Transformer of Dosovitskiy et al. 2021, equations 1 to 4, to a net. It has pre-norm
+// buildNetwork adds the Vision Transformer of Dosovitskiy et al. 2021, equations 1 to 4, to a net. It has pre-norm
 // encoder layers, learned positions, layer norm and a linear head. The head reads the class token at the end, or
 // after an earlier layer.
-func (c *Config) define(n *nn.Net) *network {
+func (c *Config) buildNetwork(n *nn.Net) *network {
 	w := &network{
 		images: n.Input("images", c.BatchSize, c.Channels, c.ImageSize, c.ImageSize),
 		labels: n.Labels("labels", c.BatchSize),
@@ -93,26 +93,26 @@ func (c *Config) define(n *nn.Net) *network {
 		// Only the class token of the last layer is read. So for all other tokens this layer computes nothing
 		// but keys and values. Loss and gradients stay the same, with a fifth less work.
 		last := l == c.ClassTokenLayer-1 && !c.AllTokens
-		x, qkv = c.encoderLayer(n, x, fmt.Sprintf("encoder.%d", l+1), last)
+		x, qkv = c.addEncoderLayer(n, x, fmt.Sprintf("encoder.%d", l+1), last)
 		w.layers, w.qkv = append(w.layers, x), append(w.qkv, qkv)
 	}
 	if c.AllTokens {
 		x = n.ClassToken(x, "class", c.Tokens())
 	}
-	w.logits = c.head(n, x)
+	w.logits = c.addHead(n, x)
 	w.loss = n.CrossEntropy(w.logits, w.labels, "loss")
 	return w
 }
 
-// head computes logits from class tokens.
-func (c *Config) head(n *nn.Net, class *nn.Tensor) *nn.Tensor {
+// addHead computes logits from class tokens.
+func (c *Config) addHead(n *nn.Net, class *nn.Tensor) *nn.Tensor {
 	class = n.LayerNorm(class, "norm")
 	return n.Linear(class, "head", c.Classes, nn.Weights(nn.TruncatedNormal(0.02)))
 }
 
-// encoderLayer computes h = x + attention(norm(x)), and returns h + MLP(norm(h)). It does so for every token, or
+// addEncoderLayer computes h = x + attention(norm(x)), and returns h + MLP(norm(h)). It does so for every token, or
 // only for the class token of each image.
-func (c *Config) encoderLayer(n *nn.Net, x *nn.Tensor, name string, class bool) (y, qkv *nn.Tensor) {
+func (c *Config) addEncoderLayer(n *nn.Net, x *nn.Tensor, name string, class bool) (y, qkv *nn.Tensor) {
 	attention, residual := n.Attention, nn.Residual(x)
 	var queries []nn.LinearOption
 	if class {
@@ -129,8 +129,8 @@ func (c *Config) encoderLayer(n *nn.Net, x *nn.Tensor, name string, class bool) 
 	return n.Linear(h, name+".mlp2", c.EmbedDim, nn.Dropout(c.Dropout), nn.Residual(x)), qkv
 }
 
-// solver returns the optimiser that the parameters choose.
-func (c *Config) solver() nn.Optimizer {
+// newOptimizer returns the optimiser that the parameters choose.
+func (c *Config) newOptimizer() nn.Optimizer {
 	if c.Optimizer == "sgd" {
 		return &nn.SGD{LearningRate: c.LearningRate, Momentum: 0.9, WeightDecay: c.WeightDecay}
 	}
@@ -173,7 +173,7 @@ func (m *Model) Step() (Result, error) {
 	}
 	r, err := m.train.result()
 	if err == nil && !finite {
-		err = m.train.diverged(r)
+		err = m.train.divergenceError(r)
 	}
 	return r, err
 }
@@ -182,8 +182,8 @@ func (m *Model) Step() (Result, error) {
 // wraps protocol.ErrDiverged.
 func (m *Model) Evaluate() (Result, error) {
 	r, err := m.eval.run()
-	if err == nil && !r.finite() {
-		err = m.eval.diverged(r)
+	if err == nil && !r.isFinite() {
+		err = m.eval.divergenceError(r)
 	}
 	return r, err
 }
@@ -214,19 +214,19 @@ func (m *Model) probeLayer(l int) (correct int, err error) {
 	return nn.Correct(m.probe.program.Read(m.probe.logits), m.eval.batch().Labels), nil
 }
 
-// attention returns how much the class token attends to each patch in encoder layer l, counted from 0, as the
+// attentionMap returns how much the class token attends to each patch in encoder layer l, counted from 0, as the
 // mean over the heads. i is an image of the last evaluated batch.
-func (m *Model) attention(l, i int) []float32 {
+func (m *Model) attentionMap(l, i int) []float32 {
 	c := &m.Config
 	qkv, size := m.eval.program.Read(m.eval.qkv[l]), c.Tokens()*3*c.EmbedDim
 	return nn.ClassAttentionMap(qkv[i*size:(i+1)*size], c.Tokens(), c.Heads)[1:]
 }
 
-// finite reports whether the loss is neither NaN nor infinite.
-func (r Result) finite() bool { return !math.IsNaN(r.Loss) && !math.IsInf(r.Loss, 0) }
+// isFinite reports whether the loss is neither NaN nor infinite.
+func (r Result) isFinite() bool { return !math.IsNaN(r.Loss) && !math.IsInf(r.Loss, 0) }
 
-// diverged returns the error of a run whose loss or gradients are not finite.
-func (w *network) diverged(r Result) error {
+// divergenceError returns the error of a run whose loss or gradients are not finite.
+func (w *network) divergenceError(r Result) error {
 	first := w.program.NonFinite()
 	if first == "" { // the tensors are finite, but their sum is not
 		first = "every tensor is finite"

@@ -234,13 +234,13 @@ func TestRestoreChecks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		folder := checkpoint.Folder{Path: dir, Identity: identity(&c, d)}
-		s, _, err := folder.Latest()
+		checkpointDir := checkpoint.Folder{Path: dir, Identity: identity(&c, d)}
+		s, _, err := checkpointDir.Latest()
 		if err != nil {
 			t.Fatal(err)
 		}
 		change(s)
-		if err := folder.Save(s); err != nil {
+		if err := checkpointDir.Save(s); err != nil {
 			t.Fatal(err)
 		}
 		_, _, err = attempt(t.Context(), t, c, dir, &recorder{})

@@ -32,19 +32,19 @@ import (
 )
 
 // steps are the parts of this trainer. See [Train] for what it reports.
-var steps = trainer.Steps[Config, *Model]{Configure: fromValues, CheckData: (*Config).checkData, Open: Open, Model: NewModelOn, Train: Train}
+var steps = trainer.Steps[Config, *Model]{Configure: configFromValues, CheckData: (*Config).checkData, Open: Open, Model: NewModelOn, Train: Train}
 
 // Trainer describes this trainer for the registry of built-in trainers.
 func Trainer() trainer.Trainer {
 	return steps.With(trainer.Trainer{
 		Name: Name, Summary: "Vision Transformer for image classification",
-		Params: Params(), Metrics: Metrics(), Continues: continues,
+		Params: Params(), Metrics: Metrics(), Continues: checkContinuation,
 	})
 }
 
-// continues allows more epochs: with a constant learning rate, no step depends on the number of
+// checkContinuation allows more epochs: with a constant learning rate, no step depends on the number of
 // epochs.
-func continues(param string, params map[string]any) error {
+func checkContinuation(param string, params map[string]any) error {
 	if param != "epochs" {
 		return fmt.Errorf("a trial can continue another one with more epochs, but not with another %s", param)
 	}
@@ -61,7 +61,7 @@ func continues(param string, params map[string]any) error {
 // Open opens the dataset of the configuration, below the directory dir, and checks that it fits the
 // model.
 func Open(ctx context.Context, c *Config, dir string) (*data.Dataset, error) {
-	d, err := trainer.OpenData(ctx, c.Dataset, dir, c.request())
+	d, err := trainer.OpenData(ctx, c.Dataset, dir, c.dataOptions())
 	if err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 		Epoch: func(_ int, trained time.Duration) (map[string]float64, error) {
 			return r.endEpoch(ctx, trained)
 		},
-		End:    func() error { return r.end(ctx, o.ArtifactDir) },
+		End:    func() error { return r.writeFinalArtifacts(ctx, o.ArtifactDir) },
 		Recent: r.recentMetrics, RecentEvery: c.ReportEvery,
 		Report:          r.history.Report,
 		Progress:        rec.Progress,
@@ -93,7 +93,7 @@ func (r *run) step(epoch, i int) (float64, error) {
 	}
 	r.augment.apply(r.batch.Images, idx, epoch)
 	at := trainer.Position{Epoch: epoch, Done: i}
-	r.model.learner.Optimizer.SetLearningRate(c.rate(at.Steps(r.perEpoch), r.perEpoch))
+	r.model.learner.Optimizer.SetLearningRate(c.learningRateAt(at.Steps(r.perEpoch), r.perEpoch))
 	result, err := r.model.Step()
 	if err != nil {
 		return 0, err
@@ -122,14 +122,14 @@ func (r *run) endEpoch(ctx context.Context, trained time.Duration) (map[string]f
 		"images_per_second": float64(r.sum.Images) / max(trained.Seconds(), 1e-9),
 	}
 	for l, correct := range test.layers {
-		metrics[layerAccuracy(l+1)] = float64(correct) / float64(max(test.Images, 1))
+		metrics[layerAccuracyName(l+1)] = float64(correct) / float64(max(test.Images, 1))
 	}
 	r.last, r.sum = test, tally{}
 	return metrics, nil
 }
 
-// end writes the artifacts when all epochs are done.
-func (r *run) end(ctx context.Context, dir string) (err error) {
+// writeFinalArtifacts writes the artifacts when all epochs are done.
+func (r *run) writeFinalArtifacts(ctx context.Context, dir string) (err error) {
 	if dir == "" {
 		return nil
 	}

@@ -30,7 +30,7 @@ type Trial struct {
 	// Delivery says which parameters were set in config files; nil if that is not known.
 	Delivery *code.Delivery
 
-	texts map[exec.Stream][]byte // what was printed, once it was asked for
+	outputCache map[exec.Stream][]byte // what was printed, once it was asked for
 }
 
 // FirstTrials is how many trials of a sweep are looked at more closely, because their user may not know yet what is wrong.
@@ -38,20 +38,20 @@ const FirstTrials = sweeps.SampledTrials
 
 // About returns all advice about a trial, the most useful first. Some of the hints may be zero.
 func About(t Trial) []sweeps.Hint {
-	t.texts = map[exec.Stream][]byte{}
+	t.outputCache = map[exec.Stream][]byte{}
 	switch {
 	case t.Outcome.OK() && t.Task.Objective == "":
-		return []sweeps.Hint{t.ignored(), t.aimless()}
+		return []sweeps.Hint{t.ignoredParamHint(), t.missingMetricHint()}
 	case t.Outcome.OK():
-		return []sweeps.Hint{t.ignored(), cmp.Or(t.multirun(), t.ambiguous()), {Kind: sweeps.WarnPattern, Text: t.objective()}, sweeps.Remark(t.Doubt)}
+		return []sweeps.Hint{t.ignoredParamHint(), cmp.Or(t.hydraMultirunHint(), t.ambiguousMetricHint()), {Kind: sweeps.WarnPattern, Text: t.objectiveHint()}, sweeps.Remark(t.Doubt)}
 	case t.Task.Objective != "" && t.Outcome.Class == sweeps.ClassExit && t.Read.Unexplained(t.Task.Objective, t.Outcome.Message):
 		return []sweeps.Hint{sweeps.Hintf(sweeps.WarnRemark, "the script printed a value of %s and no error message; hint: if this exit code does not mean failure, wrap the command in sh -c 'PROGRAM; true'", t.Task.Objective)}
 	}
-	return []sweeps.Hint{sweeps.Remark(cmp.Or(t.lacksNeighbor(), t.linkedDirectory(), t.refused(), t.aboutData()))}
+	return []sweeps.Hint{sweeps.Remark(cmp.Or(t.missingConfigSiblingHint(), t.linkedDirectoryHint(), t.invocationErrorHint(), t.dataFileHint()))}
 }
 
-// aimless returns advice about a sweep that names no metric, and so has no results, though its program prints one.
-func (t *Trial) aimless() (hint sweeps.Hint) {
+// missingMetricHint returns advice about a sweep that names no metric, and so has no results, though its program prints one.
+func (t *Trial) missingMetricHint() (hint sweeps.Hint) {
 	if len(t.Read.Report.Steps)+len(t.Read.Sources) > 0 || t.Index >= FirstTrials || t.Task.Trainer != "" {
 		return hint
 	}
@@ -63,8 +63,8 @@ func (t *Trial) aimless() (hint sweeps.Hint) {
 		"hint: add this to the sweep file and run it again, which reads the metric from the recorded output: metric: {name: %[1]s, goal: %s}", o.Name, o.Goal)
 }
 
-// ambiguous returns a warning if the name of a metric matches several values of a table or a document. The objective comes first.
-func (t *Trial) ambiguous() sweeps.Hint {
+// ambiguousMetricHint returns a warning if the name of a metric matches several values of a table or a document. The objective comes first.
+func (t *Trial) ambiguousMetricHint() sweeps.Hint {
 	if !t.Read.Has(t.Task.Objective) { // that matters more
 		return sweeps.Hint{}
 	}
@@ -73,41 +73,41 @@ func (t *Trial) ambiguous() sweeps.Hint {
 		named = append(named, rule.Name)
 	}
 	for _, metric := range slices.Concat(named, slices.Sorted(maps.Keys(t.Read.Sources))) {
-		doubt := exec.Ambiguity(metric, t.Read.Sources[metric])
-		if doubt.Text == "" {
+		hint := exec.Ambiguity(metric, t.Read.Sources[metric])
+		if hint.Text == "" {
 			continue
 		}
 		if !slices.Contains(named, metric) { // `metrics: all` found it, so no result depends on it
-			doubt.Kind = sweeps.WarnRemark
+			hint.Kind = sweeps.WarnRemark
 		}
-		return doubt
+		return hint
 	}
 	return sweeps.Hint{}
 }
 
-// printed returns what the trial printed on a stream, without the middle of a long output.
-func (t *Trial) printed(stream exec.Stream) []byte {
-	text, read := t.texts[stream]
+// output returns what the trial printed on a stream, without the middle of a long output.
+func (t *Trial) output(stream exec.Stream) []byte {
+	text, read := t.outputCache[stream]
 	if !read {
 		text = exec.Output(t.Dir, stream)
-		t.texts[stream] = text
+		t.outputCache[stream] = text
 	}
 	return text
 }
 
-// objective returns advice about the results of a trial that ended well: the objective has no value, or an ambiguous number was not read.
+// objectiveHint returns advice about the results of a trial that ended well: the objective has no value, or an ambiguous number was not read.
 // Which printed number may be the objective is asked when several trials have ended: see package objective.
-func (t *Trial) objective() string {
+func (t *Trial) objectiveHint() string {
 	objective, skipped := t.Task.Objective, t.Read.Skipped()
 	if t.Read.Has(objective) {
 		return skipped
 	}
-	none := "it ended without a value of the objective " + objective
+	problem := "it ended without a value of the objective " + objective
 	if skipped != "" {
-		return none + ": " + skipped
+		return problem + ": " + skipped
 	}
-	if slices.ContainsFunc(strings.Split(string(t.printed(exec.Stdout)), objective)[1:], scrape.IsList) {
-		return none + ", because the script prints a list, which may have a value for each epoch, fold or class; hint: also print the last value or the mean"
+	if slices.ContainsFunc(strings.Split(string(t.output(exec.Stdout)), objective)[1:], scrape.IsList) {
+		return problem + ", because the script prints a list, which may have a value for each epoch, fold or class; hint: also print the last value or the mean"
 	}
 	reported := slices.Sorted(maps.Keys(t.Read.Report.Steps))
 	for _, metric := range slices.Sorted(maps.Keys(t.Read.Sources)) {
@@ -117,10 +117,10 @@ func (t *Trial) objective() string {
 	}
 	if len(reported) == 0 {
 		return fmt.Sprintf("%s: no number with exactly this name is in its output or in a file that it wrote; hint: compare metric.name with the output: `swath logs %s/%d`; hint: %s",
-			none, t.Task.Sweep, t.Index, sweeps.ReportRemedy(objective))
+			problem, t.Task.Sweep, t.Index, sweeps.ReportRemedy(objective))
 	}
 	slices.SortStableFunc(reported, func(a, b string) int { // those with a similar name first
 		return strings.Index(b, objective) - strings.Index(a, objective)
 	})
-	return fmt.Sprintf("%s, but reported %s; hint: set `metric` to one of these in the sweep file, or make the script report %s", none, strings.Join(reported[:min(len(reported), 5)], ", "), objective)
+	return fmt.Sprintf("%s, but reported %s; hint: set `metric` to one of these in the sweep file, or make the script report %s", problem, strings.Join(reported[:min(len(reported), 5)], ", "), objective)
 }

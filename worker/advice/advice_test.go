@@ -144,7 +144,7 @@ func TestMisnamedOption(t *testing.T) {
 }
 
 // A program may expect to run in its own directory, or above the directory of the sweep file.
-func TestFilesInAnotherFolder(t *testing.T) {
+func TestFilesInAnotherDirectory(t *testing.T) {
 	for _, c := range []struct{ program, file, want string }{
 		{"src/t.py", "src/conf/a.txt", `[sh, -c, "cd src && python t.py ${args}"]`},
 		{"../src/t.py", "../conf/a.txt", `[sh, -c, "cd .. && python src/t.py ${args}"]`},
@@ -269,15 +269,15 @@ func TestIgnoredParametersAreFound(t *testing.T) {
 }
 
 // A program in a directory may import a package beside that directory, because users start it with python -m.
-func TestAModuleOfTheFolderIsFound(t *testing.T) {
+func TestAModuleOfTheDirectoryIsFound(t *testing.T) {
 	trial := printing(t, "")
 	trial.Task.WorkDir = t.TempDir()
 	trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "exit code 1: ModuleNotFoundError: No module named 'gcn.models'"}
 	if got := first(trial); got.Text != "" {
 		t.Errorf("the package is nowhere: %s", got.Text)
 	}
-	folder := filepath.Join(trial.Task.WorkDir, "src", "gcn")
-	if err := errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(filepath.Join(folder, "__init__.py"), nil, 0o600)); err != nil {
+	moduleDir := filepath.Join(trial.Task.WorkDir, "src", "gcn")
+	if err := errors.Join(os.MkdirAll(moduleDir, 0o700), os.WriteFile(filepath.Join(moduleDir, "__init__.py"), nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	if got := first(trial); !strings.HasSuffix(got.Text, "env: {PYTHONPATH: src}") {

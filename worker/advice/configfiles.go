@@ -17,8 +17,8 @@ import (
 
 // This file has the advice about config files.
 
-// outsideFiles returns the parameters that the script must get, and that are known not to be in a config file.
-func (t *Trial) outsideFiles() (names []string) {
+// paramsOutsideConfigFiles returns the parameters that the script must get, and that are known not to be in a config file.
+func (t *Trial) paramsOutsideConfigFiles() (names []string) {
 	if t.Delivery != nil {
 		names = slices.Clone(t.Delivery.Rest)
 	} else if len(t.Task.Settings) == 0 && command.CopiedSettings(t.Task.Command, nil).Path == "" {
@@ -27,8 +27,8 @@ func (t *Trial) outsideFiles() (names []string) {
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(t.Task.Inputs, name) })
 }
 
-// lacksNeighbor returns advice if the script looked for a file beside the copy of its config file.
-func (t *Trial) lacksNeighbor() string {
+// missingConfigSiblingHint returns advice if the script looked for a file beside the copy of its config file.
+func (t *Trial) missingConfigSiblingHint() string {
 	if t.Delivery == nil || !command.SettingsFormat(t.Delivery.Copied()) {
 		return ""
 	}
@@ -43,13 +43,13 @@ func (t *Trial) lacksNeighbor() string {
 		file, code.SettingsLine(t.Task, filepath.ToSlash(file)))
 }
 
-// linkedDirectory returns advice if the script failed on a directory that is a link in its view.
-func (t *Trial) linkedDirectory() string {
+// linkedDirectoryHint returns advice if the script failed on a directory that is a link in its view.
+func (t *Trial) linkedDirectoryHint() string {
 	if !t.Task.NeedsView() || !linkError().MatchString(t.Outcome.Message) {
 		return ""
 	}
 	const tail = 4 << 10
-	printed, directory := t.printed(exec.Stderr), "DIRECTORY"
+	printed, directory := t.output(exec.Stderr), "DIRECTORY"
 	for _, m := range quotedPath().FindAllStringSubmatch(string(printed[max(0, len(printed)-tail):]), -1) {
 		name := filepath.Clean(m[1])
 		if info, err := os.Stat(filepath.Join(t.Task.WorkDir, name)); err == nil && info.IsDir() && filepath.IsLocal(name) && name != "." {
@@ -62,15 +62,15 @@ func (t *Trial) linkedDirectory() string {
 
 var (
 	// linkError matches how Python refuses to remove or replace a link to a directory. Some versions of rmtree lose their message.
-	linkError   = lazyregexp.New(`on a symbolic link|NotADirectoryError|\[Errno None\]`)
-	quotedPath  = lazyregexp.New(`["']([\w./-]+)["']`)
-	missingFile = lazyregexp.New(`(?i)no such file|not ?found|does not exist|cannot find`)
-	secondJob   = lazyregexp.New(`HYDRA\S*\]\s+#1 :`)
+	linkError             = lazyregexp.New(`on a symbolic link|NotADirectoryError|\[Errno None\]`)
+	quotedPath            = lazyregexp.New(`["']([\w./-]+)["']`)
+	missingFile           = lazyregexp.New(`(?i)no such file|not ?found|does not exist|cannot find`)
+	secondHydraJobPattern = lazyregexp.New(`HYDRA\S*\]\s+#1 :`)
 )
 
-// multirun returns a warning if Hydra has run several jobs in the trial.
-func (t *Trial) multirun() (hint sweeps.Hint) {
-	if t.Index < FirstTrials && t.Task.Trainer == "" && secondJob().Match(t.printed(exec.Stdout)) {
+// hydraMultirunHint returns a warning if Hydra has run several jobs in the trial.
+func (t *Trial) hydraMultirunHint() (hint sweeps.Hint) {
+	if t.Index < FirstTrials && t.Task.Trainer == "" && secondHydraJobPattern().Match(t.output(exec.Stdout)) {
 		hint = sweeps.Hint{Kind: sweeps.WarnDoubt, Text: command.MultirunWarning}
 	}
 	return hint

@@ -14,36 +14,36 @@ import (
 // This file has the advice about scripts that fail because they run on copies of their code and data.
 
 var (
-	notFound = lazyregexp.New(`(?i)FileNotFoundError|no such file or directory`)
-	denied   = lazyregexp.New(`(?i)PermissionError|permission denied`)
-	// namedPath matches a quoted name, or a word with a slash or a file extension.
-	namedPath = lazyregexp.New(`["']([^"'\n]+)["']|([^\s"':]*(?:/|\w\.[a-z])[^\s"':]+)`)
+	notFoundPattern         = lazyregexp.New(`(?i)FileNotFoundError|no such file or directory`)
+	permissionDeniedPattern = lazyregexp.New(`(?i)PermissionError|permission denied`)
+	// pathPattern matches a quoted name, or a word with a slash or a file extension.
+	pathPattern = lazyregexp.New(`["']([^"'\n]+)["']|([^\s"':]*(?:/|\w\.[a-z])[^\s"':]+)`)
 )
 
-// aboutData returns advice if the script lacks a file that was not sent, or cannot overwrite its data.
-func (t *Trial) aboutData() string {
+// dataFileHint returns advice if the script lacks a file that was not sent, or cannot overwrite its data.
+func (t *Trial) dataFileHint() string {
 	if t.Copy == "" {
 		return ""
 	}
-	file := t.failedFile()
+	file := t.pathInErrorMessage()
 	if file == "" {
 		return ""
 	}
 	isData := slices.ContainsFunc(t.Task.Data, func(d sweeps.Data) bool { return fileio.Contains(filepath.FromSlash(d.Path), file) })
 	isAbsent := !fileio.Exists(filepath.Join(t.Copy, file)) && !fileio.Exists(t.Task.WorkDir) // otherwise the snapshot links to all of the user's files
 	switch {
-	case isData && denied().MatchString(t.Outcome.Message):
+	case isData && permissionDeniedPattern().MatchString(t.Outcome.Message):
 		return fmt.Sprintf("the script cannot write %s, because a worker's copy of `data` is read-only; hint: write to another path, or list the file under `outputs`", file)
-	case !isData && isAbsent && notFound().MatchString(t.Outcome.Message):
+	case !isData && isAbsent && notFoundPattern().MatchString(t.Outcome.Message):
 		return fmt.Sprintf("%s is not in the code snapshot, which omits files that git ignores and large files; "+
-			"hint: if it is an input, add to the sweep file: data: %s", file, list([]string{filepath.ToSlash(t.absentPart(file))}))
+			"hint: if it is an input, add to the sweep file: data: %s", file, formatYAMLCommand([]string{filepath.ToSlash(t.topmostMissingPath(file))}))
 	}
 	return ""
 }
 
-// failedFile returns the last path in the error message, relative to the working directory; empty if the project has no such path.
-func (t *Trial) failedFile() string {
-	matches := namedPath().FindAllStringSubmatch(t.Outcome.Message, -1)
+// pathInErrorMessage returns the last path in the error message, relative to the working directory; empty if the project has no such path.
+func (t *Trial) pathInErrorMessage() string {
+	matches := pathPattern().FindAllStringSubmatch(t.Outcome.Message, -1)
 	if len(matches) == 0 {
 		return ""
 	}
@@ -57,8 +57,8 @@ func (t *Trial) failedFile() string {
 	return ""
 }
 
-// absentPart returns the topmost part of a path that the working directory lacks.
-func (t *Trial) absentPart(file string) string {
+// topmostMissingPath returns the topmost part of a path that the working directory lacks.
+func (t *Trial) topmostMissingPath(file string) string {
 	for dir := filepath.Dir(file); dir != file && dir != "." && !fileio.Exists(filepath.Join(t.Copy, dir)); dir = filepath.Dir(dir) {
 		file = dir
 	}

@@ -7,5 +7,5 @@ import (
 
 // Available returns the cores and the bytes of memory that this process may use; 0 bytes if the memory is unknown.
 func Available() (cpus float64, memory int64) {
-	return available(os.DirFS("/"), float64(runtime.NumCPU()))
+	return availableCPUsAndMemory(os.DirFS("/"), float64(runtime.NumCPU()))
 }

@@ -15,16 +15,16 @@ import (
 	"strings"
 )
 
-// available is Available for the Linux system whose files are in root.
-func available(root fs.FS, cpus float64) (float64, int64) {
-	memory := total(root)
-	for _, g := range groups(root) {
-		if quota := g.cpus(root); quota > 0 {
+// availableCPUsAndMemory is Available for the Linux system whose files are in root.
+func availableCPUsAndMemory(root fs.FS, cpus float64) (float64, int64) {
+	memory := totalMemory(root)
+	for _, g := range enclosingCgroups(root) {
+		if quota := g.cpuLimit(root); quota > 0 {
 			cpus = min(cpus, quota)
 		}
-		for _, file := range g.memory {
+		for _, file := range g.memoryFiles {
 			// Without a limit the file says max, or a number beyond all memory.
-			if limit, err := strconv.ParseInt(read(root, g.dir, file), 10, 64); err == nil && limit > 0 && (memory == 0 || limit < memory) && limit < 1<<60 {
+			if limit, err := strconv.ParseInt(readFileOrEmpty(root, g.dir, file), 10, 64); err == nil && limit > 0 && (memory == 0 || limit < memory) && limit < 1<<60 {
 				memory = limit
 			}
 		}
@@ -32,9 +32,9 @@ func available(root fs.FS, cpus float64) (float64, int64) {
 	return cpus, memory
 }
 
-// total is the machine's memory.
-func total(root fs.FS) int64 {
-	for line := range strings.Lines(read(root, "proc", "meminfo")) {
+// totalMemory is the machine's memory.
+func totalMemory(root fs.FS) int64 {
+	for line := range strings.Lines(readFileOrEmpty(root, "proc", "meminfo")) {
 		if f := strings.Fields(line); len(f) >= 2 && f[0] == "MemTotal:" {
 			if kib, err := strconv.ParseInt(f[1], 10, 64); err == nil {
 				return kib << 10
@@ -44,18 +44,18 @@ func total(root fs.FS) int64 {
 	return 0
 }
 
-// group is the directory of a control group, and which files in it may have limits.
-type group struct {
-	dir    string
-	quota  []string // of cores: one file with the quota and the period, or two
-	memory []string
+// cgroup is the directory of a control group, and which files in it may have limits.
+type cgroup struct {
+	dir         string
+	quotaFiles  []string // of cores: one file with the quota and the period, or two
+	memoryFiles []string
 }
 
-// cpus is how many cores' time the group has; 0 for no limit.
-func (g group) cpus(root fs.FS) float64 {
+// cpuLimit is how many cores' time the group has; 0 for no limit.
+func (g cgroup) cpuLimit(root fs.FS) float64 {
 	text := ""
-	for _, file := range g.quota {
-		text += " " + read(root, g.dir, file)
+	for _, file := range g.quotaFiles {
+		text += " " + readFileOrEmpty(root, g.dir, file)
 	}
 	f := strings.Fields(text)
 	if len(f) != 2 {
@@ -69,31 +69,31 @@ func (g group) cpus(root fs.FS) float64 {
 	return quota / period
 }
 
-// groups returns the groups that this process is in, and their enclosing groups, as far up as they
+// enclosingCgroups returns the groups that this process is in, and their enclosing groups, as far up as they
 // are visible.
-func groups(root fs.FS) (list []group) {
-	in := membership(read(root, "proc/self", "cgroup"))
-	for line := range strings.Lines(read(root, "proc/self", "mountinfo")) {
+func enclosingCgroups(root fs.FS) (list []cgroup) {
+	paths := parseCgroupPaths(readFileOrEmpty(root, "proc/self", "cgroup"))
+	for line := range strings.Lines(readFileOrEmpty(root, "proc/self", "mountinfo")) {
 		// 42 32 0:39 /docker/8f2c… /sys/fs/cgroup/unified rw,relatime - cgroup2 cgroup2 rw
 		left, right, ok := strings.Cut(strings.TrimSpace(line), " - ")
 		f, kind := strings.Fields(left), strings.Fields(right)
 		if !ok || len(f) < 5 || len(kind) < 3 {
 			continue
 		}
-		mounted, at := f[3], strings.TrimPrefix(f[4], "/")
+		mountRoot, mountPoint := f[3], strings.TrimPrefix(f[4], "/")
 		switch kind[0] {
 		case "cgroup2":
-			g := group{quota: []string{"cpu.max"}, memory: []string{"memory.max", "memory.high"}}
-			list = append(list, g.upFrom(at, mounted, in[""])...)
+			g := cgroup{quotaFiles: []string{"cpu.max"}, memoryFiles: []string{"memory.max", "memory.high"}}
+			list = append(list, g.withAncestors(mountPoint, mountRoot, paths[""])...)
 		case "cgroup":
 			for controller := range strings.SplitSeq(kind[2], ",") {
 				switch controller {
 				case "cpu":
-					g := group{quota: []string{"cpu.cfs_quota_us", "cpu.cfs_period_us"}}
-					list = append(list, g.upFrom(at, mounted, in[controller])...)
+					g := cgroup{quotaFiles: []string{"cpu.cfs_quota_us", "cpu.cfs_period_us"}}
+					list = append(list, g.withAncestors(mountPoint, mountRoot, paths[controller])...)
 				case "memory":
-					g := group{memory: []string{"memory.limit_in_bytes"}}
-					list = append(list, g.upFrom(at, mounted, in[controller])...)
+					g := cgroup{memoryFiles: []string{"memory.limit_in_bytes"}}
+					list = append(list, g.withAncestors(mountPoint, mountRoot, paths[controller])...)
 				}
 			}
 		}
@@ -101,10 +101,10 @@ func groups(root fs.FS) (list []group) {
 	return list
 }
 
-// membership reads /proc/self/cgroup: the path of the process's group by controller for version 1,
+// parseCgroupPaths reads /proc/self/cgroup: the path of the process's group by controller for version 1,
 // and under the empty name for version 2.
-func membership(text string) map[string]string {
-	in := map[string]string{}
+func parseCgroupPaths(text string) map[string]string {
+	paths := map[string]string{}
 	for line := range strings.Lines(text) {
 		// 4:cpu,cpuacct:/slurm/uid_1000/job_42, or 0::/user.slice
 		f := strings.SplitN(strings.TrimSpace(line), ":", 3)
@@ -112,30 +112,30 @@ func membership(text string) map[string]string {
 			continue
 		}
 		for controller := range strings.SplitSeq(f[1], ",") {
-			in[controller] = f[2]
+			paths[controller] = f[2]
 		}
 	}
-	return in
+	return paths
 }
 
-// upFrom returns the group at a path, and its enclosing groups, up to the mounted one. In a
+// withAncestors returns the group at a path, and its enclosing groups, up to the mounted one. In a
 // container the mounted group may be the container's own, whose real path is not visible inside.
-func (g group) upFrom(at, mounted, own string) (list []group) {
-	rel := strings.TrimPrefix(own, strings.TrimSuffix(mounted, "/"))
-	if !strings.HasPrefix(own, mounted) || !fs.ValidPath(strings.Trim("x"+rel, "/")) {
+func (g cgroup) withAncestors(mountPoint, mountRoot, groupPath string) (list []cgroup) {
+	rel := strings.TrimPrefix(groupPath, strings.TrimSuffix(mountRoot, "/"))
+	if !strings.HasPrefix(groupPath, mountRoot) || !fs.ValidPath(strings.Trim("x"+rel, "/")) {
 		rel = ""
 	}
-	for dir := path.Join(at, rel); ; dir = path.Dir(dir) {
+	for dir := path.Join(mountPoint, rel); ; dir = path.Dir(dir) {
 		g.dir = dir
 		list = append(list, g)
-		if dir == at || len(dir) <= len(at) {
+		if dir == mountPoint || len(dir) <= len(mountPoint) {
 			return list
 		}
 	}
 }
 
-// read returns what a file has; nothing if it cannot be read.
-func read(root fs.FS, dir, name string) string {
+// readFileOrEmpty returns what a file has; nothing if it cannot be read.
+func readFileOrEmpty(root fs.FS, dir, name string) string {
 	b, err := fs.ReadFile(root, path.Join(dir, name))
 	if err != nil {
 		return ""

@@ -62,7 +62,7 @@ func TestWithinLimits(t *testing.T) {
 		"a path that leads out of what is mounted": {v2 + `proc/self/cgroup = 0::/../../other
 			sys/fs/cgroup/memory.max = 1073741824`, 64, gib},
 	} {
-		cpus, memory := available(system(c.files), 64)
+		cpus, memory := availableCPUsAndMemory(system(c.files), 64)
 		if cpus != c.cpus || memory != c.memory {
 			t.Errorf("%s: %g cores and %d bytes, want %g and %d", name, cpus, memory, c.cpus, c.memory)
 		}

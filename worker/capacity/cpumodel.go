@@ -8,11 +8,11 @@ import (
 )
 
 // Processor names the CPU model, or its architecture where the system does not tell the model.
-func Processor() string { return cmp.Or(strings.TrimSpace(processor()), runtime.GOARCH) }
+func Processor() string { return cmp.Or(strings.TrimSpace(systemCPUModel()), runtime.GOARCH) }
 
-// modelName is what Linux calls the CPU. ARM's have no name there.
-func modelName(root fs.FS) string {
-	for line := range strings.Lines(read(root, "proc", "cpuinfo")) {
+// cpuinfoModelName is what Linux calls the CPU. ARM's have no name there.
+func cpuinfoModelName(root fs.FS) string {
+	for line := range strings.Lines(readFileOrEmpty(root, "proc", "cpuinfo")) {
 		if key, value, _ := strings.Cut(line, ":"); strings.TrimSpace(key) == "model name" {
 			return strings.TrimSpace(value)
 		}

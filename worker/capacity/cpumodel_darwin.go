@@ -2,7 +2,7 @@ package capacity
 
 import "golang.org/x/sys/unix"
 
-func processor() string {
+func systemCPUModel() string {
 	name, _ := unix.Sysctl("machdep.cpu.brand_string")
 	return name
 }

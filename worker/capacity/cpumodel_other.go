@@ -4,8 +4,8 @@ package capacity
 
 import "os"
 
-func processor() string {
-	if name := modelName(os.DirFS("/")); name != "" {
+func systemCPUModel() string {
+	if name := cpuinfoModelName(os.DirFS("/")); name != "" {
 		return name
 	}
 	return os.Getenv("PROCESSOR_IDENTIFIER") // Windows has it

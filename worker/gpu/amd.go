@@ -16,7 +16,7 @@ import (
 
 // readAMD asks rocm-smi, or amd-smi if rocm-smi is not installed, as since ROCm 10.
 func readAMD(ctx context.Context) (Reading, error) {
-	out, err := ask(ctx, "rocm-smi", "--showuniqueid", "--showproductname", "--showmeminfo", "vram", "--showuse", "--showpower", "--showpids", "--json")
+	out, err := runTool(ctx, "rocm-smi", "--showuniqueid", "--showproductname", "--showmeminfo", "vram", "--showuse", "--showpower", "--showpids", "--json")
 	if errors.Is(err, ErrNone) {
 		return readAMDSMI(ctx)
 	}
@@ -60,24 +60,24 @@ func parseAMD(text string) (Reading, error) {
 			case key == "unique id":
 				d.ID = cmp.Or(rocrID(text), d.ID)
 			case key == "card series":
-				d.Model = known(text)
+				d.Model = cellText(text)
 			case key == "vram total memory (b)":
-				d.Memory = number64(text)
+				d.Memory = parseCount(text)
 			case key == "vram total used memory (b)":
-				d.Used = number64(text)
+				d.Used = parseCount(text)
 			case key == "gpu use (%)":
-				d.Use = measured(text)
+				d.Use = parseMeasurement(text)
 			case strings.HasSuffix(key, "graphics package power (w)") && !strings.HasPrefix(key, "max"):
-				d.Power = measured(text)
+				d.Power = parseMeasurement(text)
 			}
 		}
 		r.Devices = append(r.Devices, d)
 	}
 	// The cards' numbers are in the order of the bus.
 	slices.SortFunc(r.Devices, func(a, b Device) int { return a.Index - b.Index })
-	disambiguate(r.Devices)
+	replaceDuplicateIDs(r.Devices)
 	if len(r.Devices) == 1 {
-		r.Processes = amdProcesses(cards["system"], r.Devices[0].ID)
+		r.Processes = parseAMDProcesses(cards["system"], r.Devices[0].ID)
 	}
 	return r, nil
 }
@@ -92,9 +92,9 @@ func rocrID(unique string) string {
 	return fmt.Sprintf("GPU-%016x", id)
 }
 
-// disambiguate replaces an ID that several devices share with the devices' numbers. The partitions of
+// replaceDuplicateIDs replaces an ID that several devices share with the devices' numbers. The partitions of
 // a GPU may share an ID, and for such an ID ROCm's runtime shows a process no device at all.
-func disambiguate(devices []Device) {
+func replaceDuplicateIDs(devices []Device) {
 	count := map[string]int{}
 	for _, d := range devices {
 		count[d.ID]++
@@ -108,8 +108,8 @@ func disambiguate(devices []Device) {
 
 var pidKey = regexp.MustCompile(`^(?i:pid)\s*(\d+)$`)
 
-// amdProcesses reads the processes of a machine with one device.
-func amdProcesses(system map[string]any, device string) (list []Process) {
+// parseAMDProcesses reads the processes of a machine with one device.
+func parseAMDProcesses(system map[string]any, device string) (list []Process) {
 	for key, value := range system {
 		m := pidKey.FindStringSubmatch(key)
 		if m == nil {
@@ -120,8 +120,8 @@ func amdProcesses(system map[string]any, device string) (list []Process) {
 			continue
 		}
 		p := Process{GPU: device, PID: pid}
-		if f := fields(fmt.Sprint(value)); len(f) >= 3 {
-			p.Name, p.Memory = known(f[0]), number64(f[2])
+		if f := splitCells(fmt.Sprint(value)); len(f) >= 3 {
+			p.Name, p.Memory = cellText(f[0]), parseCount(f[2])
 		}
 		list = append(list, p)
 	}
@@ -129,8 +129,8 @@ func amdProcesses(system map[string]any, device string) (list []Process) {
 	return list
 }
 
-// number64 parses a number; 0 if the text is none, or a negative one.
-func number64(text string) int64 {
+// parseCount parses a number; 0 if the text is none, or a negative one.
+func parseCount(text string) int64 {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 0 {
 		return 0

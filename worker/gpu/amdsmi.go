@@ -17,17 +17,17 @@ import (
 // the memory in use and the load, and for the processes. If one of the last three questions fails, only its
 // answer is missing.
 func readAMDSMI(ctx context.Context) (Reading, error) {
-	static, err := ask(ctx, "amd-smi", "static", "--asic", "--vram", "--json")
+	static, err := runTool(ctx, "amd-smi", "static", "--asic", "--vram", "--json")
 	if err != nil {
 		return Reading{}, err
 	}
-	var more [3]string
-	for i, question := range [][]string{{"list"}, {"metric", "--mem-usage", "--usage", "--power"}, {"process"}} {
-		if more[i], err = ask(ctx, "amd-smi", append(question, "--json")...); err != nil {
-			more[i] = "[]"
+	var outputs [3]string
+	for i, args := range [][]string{{"list"}, {"metric", "--mem-usage", "--usage", "--power"}, {"process"}} {
+		if outputs[i], err = runTool(ctx, "amd-smi", append(args, "--json")...); err != nil {
+			outputs[i] = "[]"
 		}
 	}
-	return parseAMDSMI(static, more[0], more[1], more[2])
+	return parseAMDSMI(static, outputs[0], outputs[1], outputs[2])
 }
 
 // amdGPU is what amd-smi says of a GPU. Each command fills a part of the fields.
@@ -38,28 +38,28 @@ type amdGPU struct {
 		Serial string `json:"asic_serial"` // the unique number
 	} `json:"asic"`
 	VRAM struct {
-		Size amount `json:"size"`
+		Size amdBytes `json:"size"`
 	} `json:"vram"`
 	Node   json.RawMessage `json:"node_id"`
 	Memory struct {
-		Used amount `json:"used_vram"`
+		Used amdBytes `json:"used_vram"`
 	} `json:"mem_usage"`
 	Usage struct {
-		Graphics number `json:"gfx_activity"`
+		Graphics amdMeasurement `json:"gfx_activity"`
 	} `json:"usage"`
 	Power struct {
-		Socket number `json:"socket_power"`
+		Socket amdMeasurement `json:"socket_power"`
 	} `json:"power"`
 	Processes []struct {
 		Info json.RawMessage `json:"process_info"` // an object, or a text that says that there is none
 	} `json:"process_list"`
 }
 
-// amount is a number of bytes. amd-smi writes {"value": 65520, "unit": "MB"}, a bare number of MB,
+// amdBytes is a number of bytes. amd-smi writes {"value": 65520, "unit": "MB"}, a bare number of MB,
 // or N/A.
-type amount int64
+type amdBytes int64
 
-func (a *amount) UnmarshalJSON(b []byte) error {
+func (a *amdBytes) UnmarshalJSON(b []byte) error {
 	var full struct {
 		Value json.Number `json:"value"`
 		Unit  string      `json:"unit"`
@@ -71,28 +71,28 @@ func (a *amount) UnmarshalJSON(b []byte) error {
 	n, err := full.Value.Int64()
 	shift, known := map[string]int{"B": 0, "KB": 10, "MB": 20, "GB": 30}[strings.ToUpper(full.Unit)]
 	if err == nil && known && n >= 0 && n < 1<<(62-shift) {
-		*a = amount(n << shift)
+		*a = amdBytes(n << shift)
 	}
 	return nil
 }
 
-// number is a measured number, as in {"value": 87, "unit": "%"}.
-type number struct{ v *float64 }
+// amdMeasurement is a measured number, as in {"value": 87, "unit": "%"}.
+type amdMeasurement struct{ v *float64 }
 
-func (n *number) UnmarshalJSON(b []byte) error {
+func (n *amdMeasurement) UnmarshalJSON(b []byte) error {
 	var full struct {
 		Value json.RawMessage `json:"value"`
 	}
 	if json.Unmarshal(b, &full) == nil {
 		b = full.Value
 	}
-	n.v = measured(strings.Trim(string(b), `"`))
+	n.v = parseMeasurement(strings.Trim(string(b), `"`))
 	return nil
 }
 
-// amdGPUs reads an answer: a list with an object for each GPU, or an object with that list as
+// parseAMDGPUs reads an answer: a list with an object for each GPU, or an object with that list as
 // gpu_data. Warnings may precede the answer.
-func amdGPUs(text string) ([]amdGPU, error) {
+func parseAMDGPUs(text string) ([]amdGPU, error) {
 	begin := strings.IndexAny(text, "[{")
 	if begin < 0 {
 		return nil, fmt.Errorf("amd-smi: %s", firstLine(text))
@@ -115,14 +115,14 @@ func amdGPUs(text string) ([]amdGPU, error) {
 
 func parseAMDSMI(static, list, metric, process string) (Reading, error) {
 	r := Reading{Vendor: AMD}
-	gpus, err := amdGPUs(static)
+	gpus, err := parseAMDGPUs(static)
 	if err != nil {
 		return r, err
 	}
 	// ROCm's runtime numbers the devices in the order of the kernel's nodes, amd-smi in that of
 	// the bus.
 	node := map[int]int{}
-	if nodes, err := amdGPUs(list); err == nil {
+	if nodes, err := parseAMDGPUs(list); err == nil {
 		for _, g := range nodes {
 			if n, err := strconv.Atoi(strings.Trim(string(g.Node), `"`)); err == nil {
 				node[g.GPU] = n
@@ -132,25 +132,25 @@ func parseAMDSMI(static, list, metric, process string) (Reading, error) {
 	if len(node) == len(gpus) {
 		slices.SortStableFunc(gpus, func(a, b amdGPU) int { return node[a.GPU] - node[b.GPU] })
 	}
-	now := map[int]amdGPU{}
-	if metrics, err := amdGPUs(metric); err == nil {
+	metricsByGPU := map[int]amdGPU{}
+	if metrics, err := parseAMDGPUs(metric); err == nil {
 		for _, g := range metrics {
-			now[g.GPU] = g
+			metricsByGPU[g.GPU] = g
 		}
 	}
-	at := map[int]int{}
+	indexByGPU := map[int]int{}
 	for i, g := range gpus {
 		id := cmp.Or(rocrID(g.ASIC.Serial), strconv.Itoa(i))
-		at[g.GPU] = i
+		indexByGPU[g.GPU] = i
 		r.Devices = append(r.Devices, Device{
-			GPU:  sweeps.GPU{ID: id, Index: i, Model: known(g.ASIC.Name), Memory: int64(g.VRAM.Size)},
-			Used: int64(now[g.GPU].Memory.Used), Use: now[g.GPU].Usage.Graphics.v, Power: now[g.GPU].Power.Socket.v,
+			GPU:  sweeps.GPU{ID: id, Index: i, Model: cellText(g.ASIC.Name), Memory: int64(g.VRAM.Size)},
+			Used: int64(metricsByGPU[g.GPU].Memory.Used), Use: metricsByGPU[g.GPU].Usage.Graphics.v, Power: metricsByGPU[g.GPU].Power.Socket.v,
 		})
 	}
-	disambiguate(r.Devices)
-	if running, err := amdGPUs(process); err == nil {
+	replaceDuplicateIDs(r.Devices)
+	if running, err := parseAMDGPUs(process); err == nil {
 		for _, g := range running {
-			if i, is := at[g.GPU]; is {
+			if i, ok := indexByGPU[g.GPU]; ok {
 				r.Processes = append(r.Processes, g.processes(r.Devices[i].ID)...)
 			}
 		}
@@ -162,12 +162,12 @@ func parseAMDSMI(static, list, metric, process string) (Reading, error) {
 func (g amdGPU) processes(device string) (list []Process) {
 	for _, p := range g.Processes {
 		var info struct {
-			Name   string `json:"name"`
-			PID    int    `json:"pid"`
-			Memory amount `json:"mem_usage"`
+			Name   string   `json:"name"`
+			PID    int      `json:"pid"`
+			Memory amdBytes `json:"mem_usage"`
 		}
 		if err := json.Unmarshal(p.Info, &info); err == nil && info.PID > 0 {
-			list = append(list, Process{GPU: device, PID: info.PID, Name: known(info.Name), Memory: int64(info.Memory)})
+			list = append(list, Process{GPU: device, PID: info.PID, Name: cellText(info.Name), Memory: int64(info.Memory)})
 		}
 	}
 	return list

@@ -16,14 +16,14 @@ type Trial struct {
 	GPUs   []sweeps.GPUShare
 }
 
-func (t Trial) holds(id string) bool {
+func (t Trial) hasDevice(id string) bool {
 	return slices.ContainsFunc(t.GPUs, func(s sweeps.GPUShare) bool { return s.GPU == id })
 }
 
-// negligible is how much of a device's memory a process may use without being counted.
+// negligibleMemory is how much of a device's memory a process may use without being counted.
 // Monitors and CUDA's own server for several processes use less. A program that
 // computes uses more for its context alone.
-const negligible = 100 << 20
+const negligibleMemory = 100 << 20
 
 // Strangers returns, by the device's ID, who else uses a device of the set. Devices without
 // strangers are not in the map. A process belongs to a trial if one of its ancestors is the
@@ -35,14 +35,14 @@ func (s Set) Strangers(r Reading, trials []Trial) map[string]string {
 	busy := map[string]string{}
 
 	for _, d := range s.Devices {
-		if why := s.stranger(d, r, trials); why != "" {
+		if why := s.busyReason(d, r, trials); why != "" {
 			busy[d.ID] = why
 		}
 	}
 	return busy
 }
 
-func (s Set) stranger(d Device, r Reading, trials []Trial) string {
+func (s Set) busyReason(d Device, r Reading, trials []Trial) string {
 	if !slices.ContainsFunc(r.Devices, func(now Device) bool { return now.ID == d.ID }) {
 		return "the driver no longer lists it"
 	}
@@ -51,22 +51,22 @@ func (s Set) stranger(d Device, r Reading, trials []Trial) string {
 	}
 	listed := false // the driver lists a compute process that cannot be inspected
 	for _, p := range r.Processes {
-		isNegligible := p.Memory > 0 && p.Memory < negligible
+		isNegligible := p.Memory > 0 && p.Memory < negligibleMemory
 		if p.GPU != d.ID || isNegligible {
 			continue
 		}
-		owner, seen := ownerOf(p.PID, trials)
+		owner, seen := owningTrial(p.PID, trials)
 		switch {
 		case !seen: // it has ended, or runs where it cannot be looked at
 			listed = listed || p.Memory > 0
 		case owner == nil:
 			return "used by " + p.describe()
-		case !owner.holds(d.ID):
+		case !owner.hasDevice(d.ID):
 			return fmt.Sprintf("used by %s of trial %s, which was not assigned this GPU", p.describe(), owner.Name)
 		}
 	}
 	for _, now := range r.Devices {
-		if now.ID == d.ID && !assigned(d.ID, trials) && now.occupied() && (listed || now.hidesJob()) {
+		if now.ID == d.ID && !isAssigned(d.ID, trials) && now.isOccupied() && (listed || now.hasHiddenJob()) {
 			return bytesize.Format(now.Used) + " of its memory are used by processes that the worker cannot see"
 		}
 	}

@@ -12,44 +12,44 @@ import (
 // shares of their trials. A claim holds the name of a free seat on the device, and a further name for each set bit of its size. A worker
 // publishes its claim before it adds up those of the others. Of two concurrent claims, at least one therefore sees the other, without a lock.
 
-// maxSeats is the number of claims that a device can have.
-const maxSeats = 128
+// maxClaimSlots is the number of claims that a device can have.
+const maxClaimSlots = 128
 
-type seat struct {
+type claimSlot struct {
 	gpu    string
 	number int
 }
 
-func (s seat) name() string           { return fmt.Sprintf("swath-claim-%s-%d", s.gpu, s.number) }
-func (s seat) bitName(bit int) string { return fmt.Sprintf("%s.%d", s.name(), bit) }
+func (s claimSlot) socketName() string           { return fmt.Sprintf("swath-claim-%s-%d", s.gpu, s.number) }
+func (s claimSlot) bitSocketName(bit int) string { return fmt.Sprintf("%s.%d", s.socketName(), bit) }
 
 // Claims are the claims of one worker. The zero value is ready to use. It is not safe for concurrent use.
 type Claims struct {
-	own map[seat]int // the size of each, in parts of a device
+	partsBySlot map[claimSlot]int // the size of each, in parts of a device
 }
 
 // Take publishes a claim. The caller then checks [Claims.Fits], unless its trial is running already.
 func (c *Claims) Take(shares []sweeps.GPUShare) (release func()) {
-	if c.own == nil {
-		c.own = map[seat]int{}
+	if c.partsBySlot == nil {
+		c.partsBySlot = map[claimSlot]int{}
 	}
 	var undo []func()
 	take := func(name string) bool {
-		release, ok := hold(name)
+		release, ok := holdSocketName(name)
 		if ok {
 			undo = append(undo, release)
 		}
 		return ok
 	}
 	for _, share := range shares {
-		s := seat{gpu: share.GPU}
-		for s.number < maxSeats && (c.own[s] > 0 || !take(s.name())) {
+		s := claimSlot{gpu: share.GPU}
+		for s.number < maxClaimSlots && (c.partsBySlot[s] > 0 || !take(s.socketName())) {
 			s.number++
 		}
-		c.own[s], undo = share.Part, append(undo, func() { delete(c.own, s) })
+		c.partsBySlot[s], undo = share.Part, append(undo, func() { delete(c.partsBySlot, s) })
 		for bit := range bits.Len(sweeps.WholeGPU) {
 			if share.Part>>bit&1 == 1 {
-				take(s.bitName(bit))
+				take(s.bitSocketName(bit))
 			}
 		}
 	}
@@ -63,14 +63,14 @@ func (c *Claims) Take(shares []sweeps.GPUShare) (release func()) {
 
 // OfOthers returns how many parts of a device other workers have claimed.
 func (c *Claims) OfOthers(id string) (parts int) {
-	isHeld, done := newProbe()
+	isHeld, done := newSocketProbe()
 	defer done()
-	for s := (seat{gpu: id}); s.number < maxSeats; s.number++ {
-		if c.own[s] > 0 || !isHeld(s.name()) {
+	for s := (claimSlot{gpu: id}); s.number < maxClaimSlots; s.number++ {
+		if c.partsBySlot[s] > 0 || !isHeld(s.socketName()) {
 			continue
 		}
 		for bit := range bits.Len(sweeps.WholeGPU) {
-			if isHeld(s.bitName(bit)) {
+			if isHeld(s.bitSocketName(bit)) {
 				parts += 1 << bit
 			}
 		}
@@ -80,7 +80,7 @@ func (c *Claims) OfOthers(id string) (parts int) {
 
 // Fits reports whether the claims of other workers leave room on a device for this worker's claims, and for more parts.
 func (c *Claims) Fits(id string, more int) bool {
-	for s, parts := range c.own {
+	for s, parts := range c.partsBySlot {
 		if s.gpu == id {
 			more += parts
 		}

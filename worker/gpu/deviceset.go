@@ -43,12 +43,12 @@ func Find(ctx context.Context, want string, lookup func(string) (string, bool)) 
 		return Set{Restricted: true}, nil
 	}
 	r, err := Read(ctx)
-	set := Set{Vendor: r.Vendor, Devices: visible(r, lookup), Numbered: r.numbered()}
+	set := Set{Vendor: r.Vendor, Devices: visibleDevices(r, lookup), Numbered: r.matchesCUDANumbering()}
 	switch {
 	case errors.Is(err, ErrNone):
 		set.Vendor = ""
 		if want != "" && want != "all" {
-			return assumed(want, lookup)
+			return devicesFromFlag(want, lookup)
 		}
 	case err != nil:
 		set.Unknown, set.Note = true, "cannot detect its GPUs: "+err.Error()
@@ -57,7 +57,7 @@ func Find(ctx context.Context, want string, lookup func(string) (string, bool)) 
 		if len(set.Devices) < len(r.Devices) {
 			notes = append(notes, fmt.Sprintf("the worker's environment makes only %d of %d GPUs visible", len(set.Devices), len(r.Devices)))
 		}
-		if r.ambiguousOrder(lookup) {
+		if r.hasAmbiguousOrder(lookup) {
 			notes = append(notes, "the GPUs are of different models, so CUDA may number them differently than swath, which reads CUDA_VISIBLE_DEVICES in PCI bus order; "+
 				"hint: set CUDA_DEVICE_ORDER=PCI_BUS_ID, or specify the GPUs by UUID")
 		}
@@ -67,19 +67,19 @@ func Find(ctx context.Context, want string, lookup func(string) (string, bool)) 
 		return set, nil
 	}
 	set.Restricted = true
-	if set.Devices, err = choose(set.Devices, want); err != nil {
+	if set.Devices, err = selectDevices(set.Devices, want); err != nil {
 		return set, fmt.Errorf("%w: --gpus %s: %w", sweeps.ErrInvalid, want, err)
 	}
 	return set, nil
 }
 
-// visible are the devices that the environment shows.
-func visible(r Reading, lookup func(string) (string, bool)) []Device {
+// visibleDevices are the devices that the environment shows.
+func visibleDevices(r Reading, lookup func(string) (string, bool)) []Device {
 	if r.Vendor == AMD {
 		return visibleAMD(r.Devices, lookup)
 	}
 	if value, given := lookup("CUDA_VISIBLE_DEVICES"); given {
-		return named(r.Devices, value)
+		return devicesInList(r.Devices, value)
 	}
 	return r.Devices
 }
@@ -90,7 +90,7 @@ func visibleAMD(all []Device, lookup func(string) (string, bool)) []Device {
 	list := all
 	lower, limited := lookup("ROCR_VISIBLE_DEVICES")
 	if limited {
-		list = named(all, lower)
+		list = devicesInList(all, lower)
 	}
 	upper, given := "", false
 	for _, name := range []string{"HIP_VISIBLE_DEVICES", "CUDA_VISIBLE_DEVICES", "GPU_DEVICE_ORDINAL"} { // by precedence
@@ -103,9 +103,9 @@ func visibleAMD(all []Device, lookup func(string) (string, bool)) []Device {
 		return list
 	}
 	if !limited {
-		return named(all, upper)
+		return devicesInList(all, upper)
 	}
-	list = named(renumber(list), upper)
+	list = devicesInList(renumber(list), upper)
 	for i := range list {
 		list[i].Index = indexOf(all, list[i].ID)
 	}
@@ -129,11 +129,11 @@ func indexOf(list []Device, id string) int {
 	return 0
 }
 
-// named are the devices of a list such as "0,2" or "GPU-8f2c,MIG-77…", as CUDA reads it: the
+// devicesInList are the devices of a list such as "0,2" or "GPU-8f2c,MIG-77…", as CUDA reads it: the
 // list ends at the first unknown name.
-func named(devices []Device, list string) (out []Device) {
+func devicesInList(devices []Device, list string) (out []Device) {
 	for name := range strings.SplitSeq(list, ",") {
-		d, ok := lookUp(devices, strings.TrimSpace(name))
+		d, ok := findDevice(devices, strings.TrimSpace(name))
 		if !ok {
 			break
 		}
@@ -142,8 +142,8 @@ func named(devices []Device, list string) (out []Device) {
 	return out
 }
 
-// lookUp finds a device by its number, or by the beginning of its ID.
-func lookUp(devices []Device, name string) (Device, bool) {
+// findDevice finds a device by its number, or by the beginning of its ID.
+func findDevice(devices []Device, name string) (Device, bool) {
 	n, err := strconv.Atoi(name)
 	var found []Device
 	for _, d := range devices {
@@ -159,14 +159,14 @@ func lookUp(devices []Device, name string) (Device, bool) {
 	return found[0], true
 }
 
-// choose returns the devices that --gpus asks for.
-func choose(devices []Device, want string) ([]Device, error) {
+// selectDevices returns the devices that --gpus asks for.
+func selectDevices(devices []Device, want string) ([]Device, error) {
 	if list, ok := strings.CutPrefix(want, "device="); ok {
 		var out []Device
 		for name := range strings.SplitSeq(list, ",") {
-			d, ok := lookUp(devices, strings.TrimSpace(name))
+			d, ok := findDevice(devices, strings.TrimSpace(name))
 			if !ok {
-				return nil, fmt.Errorf("there is no GPU %q: %s", name, inventory(devices))
+				return nil, fmt.Errorf("there is no GPU %q: %s", name, describeDevices(devices))
 			}
 			out = append(out, d)
 		}
@@ -177,12 +177,12 @@ func choose(devices []Device, want string) ([]Device, error) {
 	case err != nil || n < 0:
 		return nil, errors.New("expected all, none, a number of GPUs, or device= with their indices or UUIDs, as in device=0,2")
 	case n > len(devices):
-		return nil, fmt.Errorf("not enough GPUs: %s", inventory(devices))
+		return nil, fmt.Errorf("not enough GPUs: %s", describeDevices(devices))
 	}
 	return devices[:n], nil
 }
 
-func inventory(devices []Device) string {
+func describeDevices(devices []Device) string {
 	if len(devices) == 0 {
 		return "this machine has no GPU that the worker can use"
 	}
@@ -193,9 +193,9 @@ func inventory(devices []Device) string {
 	return "the worker can use " + strings.Join(names, ", ")
 }
 
-// assumed makes the devices that --gpus asks for on a machine without a tool to ask.
+// devicesFromFlag makes the devices that --gpus asks for on a machine without a tool to ask.
 // A count selects the first devices of an inherited CUDA_VISIBLE_DEVICES, because the others may belong to another job.
-func assumed(want string, lookup func(string) (string, bool)) (Set, error) {
+func devicesFromFlag(want string, lookup func(string) (string, bool)) (Set, error) {
 	set := Set{Restricted: true, Note: "its GPUs are taken from --gpus: " + ErrNone.Error()}
 	names, listed := strings.CutPrefix(want, "device=")
 	n, err := strconv.Atoi(want)
@@ -213,7 +213,7 @@ func assumed(want string, lookup func(string) (string, bool)) (Set, error) {
 			}
 			set.Devices = append(set.Devices, Device{GPU: sweeps.GPU{ID: name, Index: i}})
 		}
-		if set.Devices, err = choose(set.Devices, want); err != nil {
+		if set.Devices, err = selectDevices(set.Devices, want); err != nil {
 			return Set{}, fmt.Errorf("%w: --gpus %s: %w", sweeps.ErrInvalid, want, err)
 		}
 	case err == nil && n > 0 && n <= 1024:
@@ -221,16 +221,16 @@ func assumed(want string, lookup func(string) (string, bool)) (Set, error) {
 			set.Devices = append(set.Devices, Device{GPU: sweeps.GPU{ID: strconv.Itoa(i), Index: i}})
 		}
 	default:
-		_, err := choose(nil, want)
+		_, err := selectDevices(nil, want)
 		return Set{}, fmt.Errorf("%w: --gpus %s: %w", sweeps.ErrInvalid, want, err)
 	}
 	return set, nil
 }
 
-// numbered reports whether CUDA, in the order of the PCI bus, numbers the devices as the tool
+// matchesCUDANumbering reports whether CUDA, in the order of the PCI bus, numbers the devices as the tool
 // does. Instances of a divided GPU have no numbers. A GPU that does not answer may leave a gap
 // in one of the two lists only.
-func (r Reading) numbered() bool {
+func (r Reading) matchesCUDANumbering() bool {
 	last := ""
 	for i, d := range r.Devices {
 		isOutOfOrder := d.Bus <= last && len(r.Devices) > 1
@@ -242,9 +242,9 @@ func (r Reading) numbered() bool {
 	return len(r.Devices) > 0 && !r.Partial
 }
 
-// ambiguousOrder reports whether a number in the environment may mean another device to CUDA than here:
+// hasAmbiguousOrder reports whether a number in the environment may mean another device to CUDA than here:
 // by default CUDA puts the fastest device first.
-func (r Reading) ambiguousOrder(lookup func(string) (string, bool)) bool {
+func (r Reading) hasAmbiguousOrder(lookup func(string) (string, bool)) bool {
 	value, _ := lookup("CUDA_VISIBLE_DEVICES")
 	order, _ := lookup("CUDA_DEVICE_ORDER")
 	_, err := strconv.ParseUint(strings.TrimSpace(strings.Split(value, ",")[0]), 10, 16)
@@ -261,16 +261,16 @@ func (s Set) Share(memory int64) {
 	}
 }
 
-// names returns the devices' names for the variables. Numbers are preferred, as launchers and
+// deviceNames returns the devices' names for the variables. Numbers are preferred, as launchers and
 // scripts expect them. IDs are used if a number could mean another device.
-func (s Set) names(shares []sweeps.GPUShare) (names []string) {
+func (s Set) deviceNames(shares []sweeps.GPUShare) (names []string) {
 	for _, share := range shares {
 		name := share.GPU
 		if s.Numbered {
 			i := slices.IndexFunc(s.Devices, func(d Device) bool { return d.ID == share.GPU })
 			if i < 0 { // another worker gave out the device; IDs and numbers cannot be mixed
 				s.Numbered = false
-				return s.names(shares)
+				return s.deviceNames(shares)
 			}
 			name = strconv.Itoa(s.Devices[i].Index)
 		}
@@ -285,7 +285,7 @@ func (s Set) Env(shares []sweeps.GPUShare) []string {
 	for i := range shares {
 		places = append(places, strconv.Itoa(i))
 	}
-	ids := s.names(shares)
+	ids := s.deviceNames(shares)
 	list, numbers := strings.Join(ids, ","), strings.Join(places, ",")
 	switch s.Vendor {
 	case NVIDIA:

@@ -76,8 +76,8 @@ func Read(ctx context.Context) (Reading, error) {
 	}
 }
 
-// measured reads a number that a tool measured; nil where the tool does not tell.
-func measured(text string) *float64 {
+// parseMeasurement reads a number that a tool measured; nil where the tool does not tell.
+func parseMeasurement(text string) *float64 {
 	v, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	if err != nil || !(v >= 0 && v < 1e6) {
 		return nil
@@ -88,8 +88,8 @@ func measured(text string) *float64 {
 // wslTools is where WSL puts nvidia-smi. The directory is not in the PATH of root, services and SSH sessions.
 var wslTools = "/usr/lib/wsl/lib"
 
-// ask runs a tool and returns what it prints. It returns even if the tool never does.
-func ask(ctx context.Context, tool string, args ...string) (string, error) {
+// runTool runs a tool and returns what it prints. It returns even if the tool never does.
+func runTool(ctx context.Context, tool string, args ...string) (string, error) {
 	path, err := exec.LookPath(tool)
 	if err != nil {
 		path, err = exec.LookPath(filepath.Join(wslTools, tool))
@@ -102,8 +102,8 @@ func ask(ctx context.Context, tool string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, path, args...)
 	cmd.Env = append(os.Environ(), "LC_ALL=C")
 	cmd.WaitDelay = time.Second // for children that keep its pipes open
-	var out, bad head
-	cmd.Stdout, cmd.Stderr = &out, &bad
+	var stdout, stderr limitedBuffer
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Run() }()
 	select {
@@ -118,15 +118,15 @@ func ask(ctx context.Context, tool string, args ...string) (string, error) {
 	case ctx.Err() != nil:
 		return "", fmt.Errorf("%s does not respond: the driver hangs, or takes longer than %s", tool, Timeout)
 	case err != nil:
-		return "", fmt.Errorf("%s: %s (%w)", tool, firstLine(string(out.b)+"\n"+string(bad.b)), err)
+		return "", fmt.Errorf("%s: %s (%w)", tool, firstLine(string(stdout.b)+"\n"+string(stderr.b)), err)
 	}
-	return string(out.b), nil
+	return string(stdout.b), nil
 }
 
-// head keeps the beginning of what is written to it.
-type head struct{ b []byte }
+// limitedBuffer keeps the beginning of what is written to it.
+type limitedBuffer struct{ b []byte }
 
-func (h *head) Write(p []byte) (int, error) {
+func (h *limitedBuffer) Write(p []byte) (int, error) {
 	const enough = 1 << 20
 	h.b = append(h.b, p[:min(len(p), enough-len(h.b))]...)
 	return len(p), nil

@@ -316,13 +316,13 @@ func FuzzNVIDIA(f *testing.F) {
 		f.Add(string(b))
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		devices, _ := divide(parseNVIDIA(text), parseParts(text), parseModes(text))
+		devices, _ := expandMIGInstances(parseNVIDIA(text), parseMIGInstances(text), parseModes(text))
 		for _, d := range devices {
 			if d.ID == "" || d.Memory < 0 || d.Used < 0 || d.Index < 0 {
 				t.Errorf("%+v", d)
 			}
 		}
-		for _, p := range parseApps(text) {
+		for _, p := range parseNVIDIAProcesses(text) {
 			if p.PID <= 0 || p.Memory < 0 {
 				t.Errorf("%+v", p)
 			}

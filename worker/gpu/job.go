@@ -14,7 +14,7 @@ func FindForJob(ctx context.Context, want string, assigned bool, lookup func(str
 			set.Restricted, set.Assigned = true, assigned || len(set.Devices) == n
 			if len(set.Devices) > n {
 				r, _ := Read(ctx) // without a reading, all devices seem equally busy
-				set.Devices = set.pick(n, r, reserve)
+				set.Devices = set.pickDevices(n, r, reserveDevice)
 			}
 			return set, nil
 		}
@@ -24,9 +24,9 @@ func FindForJob(ctx context.Context, want string, assigned bool, lookup func(str
 	return set, err
 }
 
-// pick returns n devices. It prefers those that it can reserve, and among them the idle ones. A reservation is needed because jobs start
+// pickDevices returns n devices. It prefers those that it can reserve, and among them the idle ones. A reservation is needed because jobs start
 // at the same time, and a job's GPU is idle between its trials.
-func (s Set) pick(n int, r Reading, reserve func(id string) bool) []Device {
+func (s Set) pickDevices(n int, r Reading, reserve func(id string) bool) []Device {
 	s.Assigned = false
 	busy := s.Strangers(r, nil)
 	var picked []string

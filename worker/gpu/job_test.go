@@ -21,7 +21,7 @@ func TestJobsOfANodePickDifferentGPUs(t *testing.T) {
 	node := Set{Vendor: NVIDIA, Devices: r.Devices}
 	for _, want := range [][]int{{1}, {2, 3}, {0}, {0}} { // the last job is one too many
 		var got []int
-		for _, d := range node.pick(len(want), r, reserve) {
+		for _, d := range node.pickDevices(len(want), r, reserveDevice) {
 			got = append(got, d.Index)
 		}
 		if !slices.Equal(got, want) {

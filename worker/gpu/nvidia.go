@@ -12,27 +12,27 @@ import (
 
 func readNVIDIA(ctx context.Context) (Reading, error) {
 	const form = "--format=csv,noheader,nounits"
-	devices, err := ask(ctx, "nvidia-smi", "--query-gpu=index,uuid,pci.bus_id,name,memory.total,memory.used", form)
+	devices, err := runTool(ctx, "nvidia-smi", "--query-gpu=index,uuid,pci.bus_id,name,memory.total,memory.used", form)
 	if err != nil {
 		return Reading{}, err
 	}
 	r := Reading{Vendor: NVIDIA, Devices: parseNVIDIA(devices), Partial: strings.Contains(devices, "Unable to determine")}
 	// Old drivers and old cards have no list of processes, and say so in many ways. Then
 	// only the devices' used memory shows whether they are busy.
-	if apps, err := ask(ctx, "nvidia-smi", "--query-compute-apps=gpu_uuid,pid,process_name,used_gpu_memory", form); err == nil {
-		r.Processes = parseApps(apps)
+	if apps, err := runTool(ctx, "nvidia-smi", "--query-compute-apps=gpu_uuid,pid,process_name,used_gpu_memory", form); err == nil {
+		r.Processes = parseNVIDIAProcesses(apps)
 	}
 	// Drivers from before MIG do not know its mode, and refuse the whole query.
-	modes, err := ask(ctx, "nvidia-smi", "--query-gpu=uuid,compute_mode,driver_version,mig.mode.current,utilization.gpu,power.draw", form)
+	modes, err := runTool(ctx, "nvidia-smi", "--query-gpu=uuid,compute_mode,driver_version,mig.mode.current,utilization.gpu,power.draw", form)
 	if err != nil {
-		modes, err = ask(ctx, "nvidia-smi", "--query-gpu=uuid,compute_mode,driver_version", form)
+		modes, err = runTool(ctx, "nvidia-smi", "--query-gpu=uuid,compute_mode,driver_version", form)
 	}
 	mode := map[string]mode{}
 	if err == nil {
 		mode = parseModes(modes)
 	}
-	if parts, err := ask(ctx, "nvidia-smi", "-L"); err == nil {
-		r.Devices, r.Closed = divide(r.Devices, parseParts(parts), mode)
+	if parts, err := runTool(ctx, "nvidia-smi", "-L"); err == nil {
+		r.Devices, r.Closed = expandMIGInstances(r.Devices, parseMIGInstances(parts), mode)
 	}
 	return r, nil
 }
@@ -48,7 +48,7 @@ func readNVIDIA(ctx context.Context) (Reading, error) {
 //	0, 54d0709b-558d-…, [N/A], Orin (nvgpu), [N/A], [N/A]
 func parseNVIDIA(text string) (list []Device) {
 	for line := range strings.Lines(text) {
-		f := fields(line)
+		f := splitCells(line)
 		if len(f) < 6 {
 			continue
 		}
@@ -57,18 +57,18 @@ func parseNVIDIA(text string) (list []Device) {
 			continue
 		}
 		id := cudaID(f[1])
-		if notApplicable(id) && known(f[3]) != "" { // a working GPU without a UUID
+		if isNotApplicable(id) && cellText(f[3]) != "" { // a working GPU without a UUID
 			id = strconv.Itoa(index)
 		} else if !strings.HasPrefix(id, "GPU-") {
 			continue
 		}
 		n := len(f) // a name may have a comma in it
 		d := Device{
-			GPU:  sweeps.GPU{ID: id, Index: index, Model: known(strings.Join(f[3:n-2], ", ")), Memory: mebibytes(f[n-2])},
-			Used: mebibytes(f[n-1]),
-			Bus:  strings.ToUpper(known(f[2])),
+			GPU:  sweeps.GPU{ID: id, Index: index, Model: cellText(strings.Join(f[3:n-2], ", ")), Memory: parseMebibytes(f[n-2])},
+			Used: parseMebibytes(f[n-1]),
+			Bus:  strings.ToUpper(cellText(f[2])),
 		}
-		d.Unified = notApplicable(f[n-2]) && d.Model != ""
+		d.Unified = isNotApplicable(f[n-2]) && d.Model != ""
 		list = append(list, d)
 	}
 	return list
@@ -84,17 +84,17 @@ func cudaID(uuid string) string {
 	return uuid
 }
 
-// notApplicable reports whether a cell says that the device has no such property, as opposed to an error in reading it.
-func notApplicable(cell string) bool {
+// isNotApplicable reports whether a cell says that the device has no such property, as opposed to an error in reading it.
+func isNotApplicable(cell string) bool {
 	return cell == "[N/A]" || cell == "N/A" || cell == "[Not Supported]"
 }
 
-// parseApps reads the lines of processes, such as
+// parseNVIDIAProcesses reads the lines of processes, such as
 //
 //	GPU-73fe8c24-959a-…, 506, python3, 2566
-func parseApps(text string) (list []Process) {
+func parseNVIDIAProcesses(text string) (list []Process) {
 	for line := range strings.Lines(text) {
-		f := fields(line)
+		f := splitCells(line)
 		if len(f) < 4 {
 			continue
 		}
@@ -103,7 +103,7 @@ func parseApps(text string) (list []Process) {
 			continue
 		}
 		n := len(f)
-		list = append(list, Process{GPU: cudaID(f[0]), PID: pid, Name: known(strings.Join(f[2:n-1], ", ")), Memory: mebibytes(f[n-1])})
+		list = append(list, Process{GPU: cudaID(f[0]), PID: pid, Name: cellText(strings.Join(f[2:n-1], ", ")), Memory: parseMebibytes(f[n-1])})
 	}
 	return list
 }
@@ -123,7 +123,7 @@ type mode struct {
 func parseModes(text string) map[string]mode {
 	modes := map[string]mode{}
 	for line := range strings.Lines(text) {
-		f := fields(line)
+		f := splitCells(line)
 		if len(f) < 3 || !strings.HasPrefix(cudaID(f[0]), "GPU-") {
 			continue
 		}
@@ -134,7 +134,7 @@ func parseModes(text string) map[string]mode {
 		}
 		m := mode{compute: f[1], driver: driver, mig: len(f) > 3 && f[3] == "Enabled"}
 		if len(f) > 5 {
-			m.use, m.power = measured(f[4]), measured(f[5])
+			m.use, m.power = parseMeasurement(f[4]), parseMeasurement(f[5])
 		}
 		modes[cudaID(f[0])] = m
 	}
@@ -146,7 +146,7 @@ var (
 	migLine = regexp.MustCompile(`^\s*(MIG (?:(\d+)c\.)?(\d+)g\.(\d+)gb\S*)\s+Device\s+\d+: \(UUID: (MIG-[^)\s]+)\)`)
 )
 
-// parseParts reads `nvidia-smi -L`, the only command that lists the parts of a divided GPU:
+// parseMIGInstances reads `nvidia-smi -L`, the only command that lists the parts of a divided GPU:
 //
 //	GPU 0: NVIDIA A100-SXM4-40GB (UUID: GPU-5d5ba0d6-…)
 //	  MIG 3g.20gb     Device  0: (UUID: MIG-c7384736-…)
@@ -156,7 +156,7 @@ var (
 // less 5 %, as the name is rounded up: the 1g.18gb of an H200 has 16 GiB. An instance may be
 // divided again (1c.3g: one of three). Its parts share the memory, and each counts with its
 // share.
-func parseParts(text string) map[string][]Device {
+func parseMIGInstances(text string) map[string][]Device {
 	parts := map[string][]Device{}
 	parent := ""
 	for line := range strings.Lines(text) {
@@ -167,13 +167,13 @@ func parseParts(text string) map[string][]Device {
 		if m == nil || parent == "" {
 			continue
 		}
-		slices, gb := number64(m[3]), number64(m[4])
+		slices, gb := parseCount(m[3]), parseCount(m[4])
 		if slices == 0 || gb > 1<<20 {
 			continue
 		}
 		d := Device{GPU: sweeps.GPU{ID: m[5], Model: m[1], Memory: gb * 1e9 * 95 / 100}, Parent: parent}
 		if m[2] != "" {
-			d.Memory = d.Memory / slices * min(number64(m[2]), slices)
+			d.Memory = d.Memory / slices * min(parseCount(m[2]), slices)
 			d.Group = parent // the IDs of newer drivers do not say which parts are of one instance
 			if i := strings.LastIndexByte(d.ID, '/'); i > 0 {
 				d.Group = d.ID[:i] // MIG-GPU-5d5ba0d6-…/1/0
@@ -184,39 +184,39 @@ func parseParts(text string) map[string][]Device {
 	return parts
 }
 
-// severalMIG is the first driver under which a process that sees a MIG instance sees other devices, too.
-const severalMIG = 570
+// minMultiMIGDriver is the first driver under which a process that sees a MIG instance sees other devices, too.
+const minMultiMIGDriver = 570
 
-// divide replaces divided GPUs with their parts. It leaves out devices that no program can use,
+// expandMIGInstances replaces divided GPUs with their parts. It leaves out devices that no program can use,
 // and returns the reasons.
-func divide(devices []Device, parts map[string][]Device, modes map[string]mode) (list []Device, closed []string) {
+func expandMIGInstances(devices []Device, parts map[string][]Device, modes map[string]mode) (list []Device, unavailableReasons []string) {
 	for _, d := range devices {
-		of, mode := parts[d.ID], modes[d.ID]
+		instances, mode := parts[d.ID], modes[d.ID]
 		switch {
 		case mode.compute == "Prohibited":
-			closed = append(closed, fmt.Sprintf("GPU %d is unavailable, because its compute mode is Prohibited (to enable it, run nvidia-smi -i %[1]d -c DEFAULT)", d.Index))
+			unavailableReasons = append(unavailableReasons, fmt.Sprintf("GPU %d is unavailable, because its compute mode is Prohibited (to enable it, run nvidia-smi -i %[1]d -c DEFAULT)", d.Index))
 			continue
-		case len(of) == 0 && mode.mig:
-			closed = append(closed, fmt.Sprintf("GPU %d is unavailable, because it is in MIG mode and has no instances (create some with nvidia-smi mig -cgi, or disable MIG with nvidia-smi -i %[1]d -mig 0)", d.Index))
+		case len(instances) == 0 && mode.mig:
+			unavailableReasons = append(unavailableReasons, fmt.Sprintf("GPU %d is unavailable, because it is in MIG mode and has no instances (create some with nvidia-smi mig -cgi, or disable MIG with nvidia-smi -i %[1]d -mig 0)", d.Index))
 			continue
 		}
 		d.Exclusive = strings.HasPrefix(mode.compute, "Exclusive")
 		d.Use, d.Power = mode.use, mode.power
-		if len(of) == 0 {
+		if len(instances) == 0 {
 			list = append(list, d)
 		}
-		for _, p := range of {
+		for _, p := range instances {
 			p.Index, p.Exclusive = d.Index, d.Exclusive
 			p.Model = strings.TrimSpace(d.Model + " " + p.Model)
-			p.Alone = mode.driver < severalMIG
+			p.Alone = mode.driver < minMultiMIGDriver
 			list = append(list, p)
 		}
 	}
-	return list, closed
+	return list, unavailableReasons
 }
 
-// fields are the cells of a line.
-func fields(line string) []string {
+// splitCells are the cells of a line.
+func splitCells(line string) []string {
 	f := strings.Split(line, ",")
 	for i := range f {
 		f[i] = strings.TrimSpace(f[i])
@@ -224,17 +224,17 @@ func fields(line string) []string {
 	return f
 }
 
-// known is a cell's text; empty where the driver has none: [N/A], [Not Supported], [Unknown
+// cellText is a cell's text; empty where the driver has none: [N/A], [Not Supported], [Unknown
 // Error], [Insufficient Permissions].
-func known(cell string) string {
+func cellText(cell string) string {
 	if strings.HasPrefix(cell, "[") || cell == "N/A" {
 		return ""
 	}
 	return strings.ToValidUTF8(cell[:min(len(cell), 256)], "")
 }
 
-// mebibytes is a cell's amount of memory in bytes; 0 where the driver does not tell.
-func mebibytes(cell string) int64 {
+// parseMebibytes is a cell's amount of memory in bytes; 0 where the driver does not tell.
+func parseMebibytes(cell string) int64 {
 	n, err := strconv.ParseInt(strings.TrimSuffix(cell, " MiB"), 10, 64)
 	if err != nil || n < 0 || n > 1<<40 {
 		return 0

@@ -9,9 +9,9 @@ import (
 	"swath/trainer/protocol"
 )
 
-// ownerOf returns the trial that a process belongs to, nil for none; seen is false for a
+// owningTrial returns the trial that a process belongs to, nil for none; seen is false for a
 // process that does not exist, or is not visible here, as in another container.
-func ownerOf(pid int, trials []Trial) (owner *Trial, seen bool) {
+func owningTrial(pid int, trials []Trial) (owner *Trial, seen bool) {
 	for at, depth := pid, 0; at > 1 && depth < 64; depth++ {
 		parent, group, ok := parentOf(at)
 		if !ok {

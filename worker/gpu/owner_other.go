@@ -2,9 +2,9 @@
 
 package gpu
 
-// ownerOf would say which trial a process belongs to. It cannot be told here, so processes
+// owningTrial would say which trial a process belongs to. It cannot be told here, so processes
 // count as not seen.
-func ownerOf(int, []Trial) (owner *Trial, seen bool) { return nil, false }
+func owningTrial(int, []Trial) (owner *Trial, seen bool) { return nil, false }
 
 // isAncestor cannot tell either.
 func isAncestor(int) bool { return false }

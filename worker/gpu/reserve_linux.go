@@ -9,16 +9,18 @@ import (
 // Workers hold names by binding abstract sockets, on which nothing is sent. Unlike lock files, these work across accounts, and across
 // jobs that each have their own /tmp. They also disappear with their process.
 
-// reserve keeps other workers of this machine from reserving a device until this process ends, and reports whether none had done so.
-func reserve(id string) bool {
-	_, ok := bind(unix.SOCK_STREAM, "@swath-gpu-"+id) // released workers use this type and name
+// reserveDevice keeps other workers of this machine from reserving a device until this process ends, and reports whether none had done so.
+func reserveDevice(id string) bool {
+	_, ok := bindSocket(unix.SOCK_STREAM, "@swath-gpu-"+id) // released workers use this type and name
 	return ok
 }
 
-// hold takes a name, unless someone has it.
-func hold(name string) (release func(), ok bool) { return bind(unix.SOCK_DGRAM, "@"+name) }
+// holdSocketName takes a name, unless someone has it.
+func holdSocketName(name string) (release func(), ok bool) {
+	return bindSocket(unix.SOCK_DGRAM, "@"+name)
+}
 
-func bind(kind int, name string) (release func(), ok bool) {
+func bindSocket(kind int, name string) (release func(), ok bool) {
 	fd, err := unix.Socket(unix.AF_UNIX, kind|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return func() {}, true // then other workers cannot take it either
@@ -31,8 +33,8 @@ func bind(kind int, name string) (release func(), ok bool) {
 	return release, true
 }
 
-// newProbe returns a function that reports whether a name is held, without taking it even briefly.
-func newProbe() (isHeld func(name string) bool, done func()) {
+// newSocketProbe returns a function that reports whether a name is held, without taking it even briefly.
+func newSocketProbe() (isHeld func(name string) bool, done func()) {
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return func(string) bool { return false }, func() {}

@@ -2,12 +2,12 @@
 
 package gpu
 
-// reserve always succeeds, because schedulers share GPU nodes only on Linux.
-func reserve(string) bool { return true }
+// reserveDevice always succeeds, because schedulers share GPU nodes only on Linux.
+func reserveDevice(string) bool { return true }
 
-// hold always succeeds, because only Linux has abstract sockets.
-func hold(string) (release func(), ok bool) { return func() {}, true }
+// holdSocketName always succeeds, because only Linux has abstract sockets.
+func holdSocketName(string) (release func(), ok bool) { return func() {}, true }
 
-func newProbe() (isHeld func(string) bool, done func()) {
+func newSocketProbe() (isHeld func(string) bool, done func()) {
 	return func(string) bool { return false }, func() {}
 }

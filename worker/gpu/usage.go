@@ -19,13 +19,13 @@ type Use struct {
 func (r Reading) UseOf(t Trial, trials []Trial) (u Use) {
 	own := map[string]int64{}
 	for _, p := range r.Processes {
-		if owner, _ := ownerOf(p.PID, trials); owner != nil && owner.Report == t.Report && p.Memory > 0 {
+		if owner, _ := owningTrial(p.PID, trials); owner != nil && owner.Report == t.Report && p.Memory > 0 {
 			own[p.GPU] += p.Memory
 		}
 	}
 	var busy, power []float64
 	for _, d := range r.Devices {
-		if !t.holds(d.ID) {
+		if !t.hasDevice(d.ID) {
 			continue
 		}
 		if d.Use != nil {
@@ -38,7 +38,7 @@ func (r Reading) UseOf(t Trial, trials []Trial) (u Use) {
 			u.Size = &size
 		}
 		memory := own[d.ID]
-		if memory == 0 && t.alone(d.ID) {
+		if memory == 0 && t.hasWholeDevice(d.ID) {
 			memory = d.Used
 		}
 		if memory > 0 && (u.Memory == nil || float64(memory) > *u.Memory) {
@@ -54,8 +54,8 @@ func (r Reading) UseOf(t Trial, trials []Trial) (u Use) {
 	return u
 }
 
-// alone reports whether the trial was given the whole device.
-func (t Trial) alone(id string) bool {
+// hasWholeDevice reports whether the trial was given the whole device.
+func (t Trial) hasWholeDevice(id string) bool {
 	for _, s := range t.GPUs {
 		if s.GPU == id {
 			return s.Part == sweeps.WholeGPU

@@ -71,7 +71,7 @@ func TestVariablesOfROCm(t *testing.T) {
 		"ROCR_VISIBLE_DEVICES= CUDA_VISIBLE_DEVICES=0":                             "",
 	} {
 		got := ""
-		for _, d := range visible(r, environment(env)) {
+		for _, d := range visibleDevices(r, environment(env)) {
 			got += strconv.Itoa(d.Index)
 		}
 		if got != want {

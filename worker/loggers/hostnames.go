@@ -16,8 +16,8 @@ type hostNames struct {
 
 var thisHost hostNames
 
-// host returns the current host name.
-func host() string {
+// currentHostName returns the current host name.
+func currentHostName() string {
 	name, err := os.Hostname()
 	if err != nil {
 		return "?"
@@ -34,8 +34,8 @@ func (h *hostNames) add(name string) {
 	}
 }
 
-// cutFrom removes one of the names from the start of a string.
-func (h *hostNames) cutFrom(s string) (rest string, found bool) {
+// cutHostPrefix removes one of the names from the start of a string.
+func (h *hostNames) cutHostPrefix(s string) (rest string, found bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, name := range h.names {

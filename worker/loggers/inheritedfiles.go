@@ -19,23 +19,23 @@ import (
 
 // isInherited reports whether an event file in the checkpoint directory was written before the attempt began.
 func (t *trial) isInherited(path string) bool {
-	if from, ok := originOf(path); ok && from.made.Before(t.Began.Truncate(time.Second)) {
+	if from, ok := parseEventFileName(path); ok && from.createdAt.Before(t.Began.Truncate(time.Second)) {
 		return true
 	}
-	return !changed(path, t.Began)
+	return !isModifiedSince(path, t.Began)
 }
 
 // inheritedCurves returns the curves in the inherited files. Where an attempt repeated steps of an earlier one, its values count.
 func (t *trial) inheritedCurves() map[string][]protocol.Point {
-	paths := slices.DeleteFunc(search(t.CheckpointDir, "", t.Began), func(path string) bool { return !t.isInherited(path) || t.state.has(path) })
-	slices.SortFunc(paths, byCreation)
-	curves, named := map[string][]protocol.Point{}, names{oneRun: true}
+	paths := slices.DeleteFunc(findLoggerFiles(t.CheckpointDir, "", t.Began), func(path string) bool { return !t.isInherited(path) || t.state.hasFile(path) })
+	slices.SortFunc(paths, compareCreationTime)
+	curves, named := map[string][]protocol.Point{}, metricNamer{oneRun: true}
 	for _, path := range paths {
 		f, begun := &file{Path: path}, map[string]bool{}
 		for {
 			values, next, err := tensorBoardClient.read(f)
 			for _, v := range values {
-				v.Metric = named.metric(v.run, v.Metric)
+				v.Metric = named.metricName(v.run, v.Metric)
 				if !begun[v.Metric] {
 					begun[v.Metric] = true
 					curves[v.Metric] = slices.DeleteFunc(curves[v.Metric], func(p protocol.Point) bool { return p.Step >= v.Step })
@@ -51,18 +51,18 @@ func (t *trial) inheritedCurves() map[string][]protocol.Point {
 	return curves
 }
 
-// byCreation orders event files by the time in their names.
-func byCreation(a, b string) int {
+// compareCreationTime orders event files by the time in their names.
+func compareCreationTime(a, b string) int {
 	return cmp.Or(strings.Compare(filepath.Base(a), filepath.Base(b)), strings.Compare(a, b))
 }
 
-// findMissing finds the inherited values that follow the last one of their metric in the report.
-func (t *trial) findMissing() {
-	if t.missing != nil {
+// findMissingPoints finds the inherited values that follow the last one of their metric in the report.
+func (t *trial) findMissingPoints() {
+	if t.missingPoints != nil {
 		return
 	}
-	t.missing = t.inheritedCurves()
-	if len(t.missing) == 0 {
+	t.missingPoints = t.inheritedCurves()
+	if len(t.missingPoints) == 0 {
 		return
 	}
 	last := map[string]int64{}
@@ -76,14 +76,14 @@ func (t *trial) findMissing() {
 		}
 	}
 	for metric, step := range last {
-		t.missing[metric] = slices.DeleteFunc(t.missing[metric], func(p protocol.Point) bool { return p.Step <= step })
+		t.missingPoints[metric] = slices.DeleteFunc(t.missingPoints[metric], func(p protocol.Point) bool { return p.Step <= step })
 	}
 }
 
-// appendMissing appends report lines for the missing values of a metric below a step.
-func (t *trial) appendMissing(lines []byte, metric string, below int64) []byte {
-	t.findMissing()
-	for _, p := range t.missing[metric] {
+// appendMissingPoints appends report lines for the missing values of a metric below a step.
+func (t *trial) appendMissingPoints(lines []byte, metric string, below int64) []byte {
+	t.findMissingPoints()
+	for _, p := range t.missingPoints[metric] {
 		if p.Step < below {
 			lines = protocol.AppendLogged(lines, p)
 		}
@@ -91,20 +91,20 @@ func (t *trial) appendMissing(lines []byte, metric string, below int64) []byte {
 	return lines
 }
 
-// addMissing adds the missing values of the metrics that the ended attempt did not log, because it resumed after their last value.
-func (t *trial) addMissing() {
-	t.findMissing()
+// reportMissingPoints adds the missing values of the metrics that the ended attempt did not log, because it resumed after their last value.
+func (t *trial) reportMissingPoints() {
+	t.findMissingPoints()
 	var lines []byte
-	for _, metric := range slices.Sorted(maps.Keys(t.missing)) {
-		if t.state.By[metric] == "" && len(t.missing[metric]) > 0 {
-			lines = t.appendMissing(lines, metric, math.MaxInt64)
-			t.state.recordedBy(metric, tensorBoardClient.tool)
+	for _, metric := range slices.Sorted(maps.Keys(t.missingPoints)) {
+		if t.state.By[metric] == "" && len(t.missingPoints[metric]) > 0 {
+			lines = t.appendMissingPoints(lines, metric, math.MaxInt64)
+			t.state.setMetricTool(metric, tensorBoardClient.tool)
 		}
 	}
 	if len(lines) == 0 {
 		return
 	}
-	if err := t.add(lines); err != nil {
+	if err := t.appendToReport(lines); err != nil {
 		t.watcher.Log.Warn("metrics that an earlier attempt logged are not recorded", "attempt", t.Key, "err", err)
 	}
 }

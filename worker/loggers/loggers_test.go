@@ -23,8 +23,8 @@ import (
 func newTrial(t *testing.T, key string) Trial {
 	t.Helper()
 	dir := t.TempDir()
-	for _, folder := range []string{exec.ArtifactDir(dir), exec.PrivateCheckpointDir(dir)} {
-		if err := os.Mkdir(folder, 0o755); err != nil {
+	for _, subdir := range []string{exec.ArtifactDir(dir), exec.PrivateCheckpointDir(dir)} {
+		if err := os.Mkdir(subdir, 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -84,10 +84,10 @@ func TestScalarsOfAllWriters(t *testing.T) {
 // Runs of MLflow's client are in the attempt's directory. A value without a step follows the one before.
 func TestRunsOfMLflow(t *testing.T) {
 	w, of := newWatcher(t), newTrial(t, "a")
-	if err := os.CopyFS(runsFolder(of.Dir), os.DirFS(filepath.Join("testdata", "mlflow"))); err != nil {
+	if err := os.CopyFS(mlflowDir(of.Dir), os.DirFS(filepath.Join("testdata", "mlflow"))); err != nil {
 		t.Fatal(err)
 	}
-	runs, err := filepath.Glob(filepath.Join(runsFolder(of.Dir), "0", "*"))
+	runs, err := filepath.Glob(filepath.Join(mlflowDir(of.Dir), "0", "*"))
 	if err != nil || len(runs) != 2 {
 		t.Fatalf("the runs are %v (%v)", runs, err)
 	}
@@ -123,11 +123,11 @@ func TestRunsOfMLflow(t *testing.T) {
 // trackio's client writes a file for each piece of its records.
 func TestRecordsOfTrackio(t *testing.T) {
 	w, of := newWatcher(t), newTrial(t, "a")
-	if err := os.CopyFS(trackioFolder(of.Dir), os.DirFS(filepath.Join("testdata", "trackio"))); err != nil {
+	if err := os.CopyFS(trackioDir(of.Dir), os.DirFS(filepath.Join("testdata", "trackio"))); err != nil {
 		t.Fatal(err)
 	}
 	w.Begin(of)
-	w.look(w.running())
+	w.pollTrials(w.trialsToPoll())
 	if found, doubt := w.End(of, false); !found || doubt != "" {
 		t.Errorf("found %v, %s", found, doubt)
 	}
@@ -142,7 +142,7 @@ func TestRecordsOfTrackio(t *testing.T) {
 // Where the user has set where a client keeps its runs, it keeps them there.
 func TestPlacesOfClients(t *testing.T) {
 	for _, c := range clients() {
-		for _, name := range c.places {
+		for _, name := range c.locationVars {
 			t.Setenv(name, "") // puts it back at the end
 			if err := os.Unsetenv(name); err != nil {
 				t.Fatal(err)
@@ -166,12 +166,12 @@ func TestPlacesOfClients(t *testing.T) {
 // A program may give the same metric to two loggers.
 func TestTwoLoggers(t *testing.T) {
 	w, of := newWatcher(t), newTrial(t, "a")
-	err := errors.Join(os.CopyFS(runsFolder(of.Dir), os.DirFS(filepath.Join("testdata", "mlflow"))),
+	err := errors.Join(os.CopyFS(mlflowDir(of.Dir), os.DirFS(filepath.Join("testdata", "mlflow"))),
 		os.CopyFS(filepath.Join(exec.ArtifactDir(of.Dir), "logs"), os.DirFS(filepath.Join("testdata", "pytorch"))))
 	if err != nil {
 		t.Fatal(err)
 	}
-	metric := filepath.Join(runsFolder(of.Dir), "0", "r", "metrics", "Loss", "val")
+	metric := filepath.Join(mlflowDir(of.Dir), "0", "r", "metrics", "Loss", "val")
 	if err := errors.Join(os.MkdirAll(filepath.Dir(metric), 0o755), os.WriteFile(metric, []byte("1700000000000 0.7 1\n"), 0o644)); err != nil {
 		t.Fatal(err)
 	}
@@ -200,7 +200,7 @@ func TestGrowingFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		if n%3 == 0 { // another agent
-			var s state
+			var s readState
 			if fileio.ReadJSON(filepath.Join(of.Dir, stateFile), &s) == nil && n%2 == 0 { // the earlier one was killed before it added its last lines
 				if err := os.Truncate(exec.ReportFile(of.Dir), s.Size); err != nil {
 					t.Fatal(err)
@@ -211,7 +211,7 @@ func TestGrowingFile(t *testing.T) {
 			adopted.WorkDir = ""
 			w.Begin(adopted)
 		}
-		w.look(w.running())
+		w.pollTrials(w.trialsToPoll())
 	}
 	if err := os.WriteFile(path, whole, 0o644); err != nil {
 		t.Fatal(err)
@@ -229,7 +229,7 @@ func TestWhoseFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	const ours, other, unseen = 1<<30 + 1, 1<<30 + 2, 1<<30 + 3 // no process has such a number
-	earlierName := host() + ".campus.example"
+	earlierName := currentHostName() + ".campus.example"
 	thisHost.add(earlierName)
 	now := time.Now().Unix()
 	for _, tc := range []struct {
@@ -238,17 +238,17 @@ func TestWhoseFile(t *testing.T) {
 		found  bool
 		doubt  bool
 	}{
-		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now, host(), ours), true, true, false},
-		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0.v2", now, host(), ours), true, true, false},
-		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now, host(), other), true, false, false},
-		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now-100, host(), ours), true, false, false}, // of an earlier trial
+		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now, currentHostName(), ours), true, true, false},
+		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0.v2", now, currentHostName(), ours), true, true, false},
+		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now, currentHostName(), other), true, false, false},
+		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now-100, currentHostName(), ours), true, false, false}, // of an earlier trial
 		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now, earlierName, ours), true, true, false},
-		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now, host(), unseen), false, true, false},
-		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now, host(), unseen), true, false, true},
-		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now, host(), os.Getpid()), false, false, false}, // the user's own training run
+		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now, currentHostName(), unseen), false, true, false},
+		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now, currentHostName(), unseen), true, false, true},
+		{fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", now, currentHostName(), os.Getpid()), false, false, false}, // the user's own training run
 		{fmt.Sprintf("events.out.tfevents.%d.elsewhere.%d.0", now, ours), false, false, false},
-		{fmt.Sprintf("events.out.tfevents.%d.%s", now, host()), false, true, false},
-		{fmt.Sprintf("events.out.tfevents.%d.%s", now, host()), true, false, true},
+		{fmt.Sprintf("events.out.tfevents.%d.%s", now, currentHostName()), false, true, false},
+		{fmt.Sprintf("events.out.tfevents.%d.%s", now, currentHostName()), true, false, true},
 	} {
 		w, a, b := newWatcher(t), newTrial(t, "a"), newTrial(t, "b")
 		a.PID, b.PID, b.WorkDir = ours, other, a.WorkDir
@@ -276,15 +276,15 @@ func TestSearchAmongManyRuns(t *testing.T) {
 	long := time.Now().Add(-time.Hour)
 	for i := range 300 {
 		dir := filepath.Join(root, "runs", fmt.Sprint(i))
-		if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "events"+mark+"1.old"), nil, 0o644), os.Chtimes(dir, long, long)); err != nil {
+		if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "events"+eventFileMarker+"1.old"), nil, 0o644), os.Chtimes(dir, long, long)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	newest := filepath.Join(root, "runs", "7", "events"+mark+"2.new")
+	newest := filepath.Join(root, "runs", "7", "events"+eventFileMarker+"2.new")
 	if err := os.WriteFile(newest, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if found := search(root, "", time.Now().Add(-time.Second)); !slices.Contains(found, newest) || len(found) != 2 {
+	if found := findLoggerFiles(root, "", time.Now().Add(-time.Second)); !slices.Contains(found, newest) || len(found) != 2 {
 		t.Errorf("found %v", found)
 	}
 }
@@ -293,7 +293,7 @@ func TestSearchAmongManyRuns(t *testing.T) {
 func TestNoFiles(t *testing.T) {
 	w, of := newWatcher(t), newTrial(t, "a")
 	w.Begin(of)
-	w.look(w.running())
+	w.pollTrials(w.trialsToPoll())
 	if found, doubt := w.End(of, true); found || doubt != "" {
 		t.Errorf("found %v, %s", found, doubt)
 	}
@@ -305,7 +305,7 @@ func TestNoFiles(t *testing.T) {
 
 func FuzzScalars(f *testing.F) {
 	err := fs.WalkDir(os.DirFS("testdata"), ".", func(path string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() && strings.Contains(path, mark) {
+		if err == nil && !d.IsDir() && strings.Contains(path, eventFileMarker) {
 			var b []byte
 			b, err = os.ReadFile(filepath.Join("testdata", path))
 			f.Add(b)
@@ -327,7 +327,7 @@ func FuzzScalars(f *testing.F) {
 // MLflow's client creates a directory for the files of every run. Only those with files become artifacts.
 func TestEmptyDirectoriesOfLoggersAreNotArtifacts(t *testing.T) {
 	w, of := newWatcher(t), newTrial(t, "a")
-	empty, used := filepath.Join(runsFolder(of.Dir), "0", "empty", "artifacts"), filepath.Join(runsFolder(of.Dir), "0", "used", "artifacts")
+	empty, used := filepath.Join(mlflowDir(of.Dir), "0", "empty", "artifacts"), filepath.Join(mlflowDir(of.Dir), "0", "used", "artifacts")
 	if err := errors.Join(os.MkdirAll(empty, 0o755), os.MkdirAll(used, 0o755), os.WriteFile(filepath.Join(used, "note.txt"), nil, 0o644)); err != nil {
 		t.Fatal(err)
 	}
@@ -347,7 +347,7 @@ func (v privateView) IsStored(path string) bool { return path == v.stored }
 // The name of a file of tensorboardX does not identify its trial, but its place in a view does.
 func TestFilesInAViewAreReadOnce(t *testing.T) {
 	w, a, b := newWatcher(t), newTrial(t, "a"), newTrial(t, "b")
-	name := fmt.Sprintf("events.out.tfevents.%d.%s", time.Now().Unix(), host())
+	name := fmt.Sprintf("events.out.tfevents.%d.%s", time.Now().Unix(), currentHostName())
 	v := privateView{filepath.Join(t.TempDir(), "runs", name), filepath.Join(a.CheckpointDir, "runs", name)}
 	writeFile(t, v.file, events(0.5, 1, 2))
 	writeFile(t, v.stored, events(0.5, 1, 2))

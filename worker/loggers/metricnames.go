@@ -9,8 +9,8 @@ import (
 	"swath/internal/datasplit"
 )
 
-// names gives the metrics that a logger recorded their names.
-type names struct {
+// metricNamer gives the metrics that a logger recorded their names.
+type metricNamer struct {
 	// Folders are those with metrics, in the order in which they were read.
 	Folders []string `json:"folders,omitempty"`
 	// Owner has the directory from which the metric with the name of a tag comes.
@@ -19,21 +19,21 @@ type names struct {
 	oneRun bool // numbered directories continue each other
 }
 
-// metric returns the name of the metric for a tag in a directory's files. It is the tag, with three exceptions:
+// metricName returns the name of the metric for a tag in a directory's files. It is the tag, with three exceptions:
 //
 //   - add_scalars("loss", {"a": …}) makes a directory for each line. The name is loss/a.
 //   - In a directory for a part of the training, the name begins with the directory's: validation/loss.
 //   - If an earlier directory has the tag, too, the name begins with the directory's: discriminator/loss. A name with
 //     digits may hold the time. The directory's number takes its place: run2/loss.
-func (n *names) metric(folder, tag string) string {
-	base := filepath.Base(folder)
-	if !slices.Contains(n.Folders, folder) {
-		n.Folders = append(n.Folders, folder)
+func (n *metricNamer) metricName(dir, tag string) string {
+	base := filepath.Base(dir)
+	if !slices.Contains(n.Folders, dir) {
+		n.Folders = append(n.Folders, dir)
 	}
-	if line, is := strings.CutPrefix(base, strings.ReplaceAll(tag, "/", "_")+"_"); is && line != "" {
+	if line, ok := strings.CutPrefix(base, strings.ReplaceAll(tag, "/", "_")+"_"); ok && line != "" {
 		return tag + "/" + line // PyTorch
 	}
-	if strings.HasSuffix(filepath.ToSlash(filepath.Dir(folder)), "/"+tag) {
+	if strings.HasSuffix(filepath.ToSlash(filepath.Dir(dir)), "/"+tag) {
 		return tag + "/" + base // tensorboardX
 	}
 	if datasplit.Of(base) != datasplit.None { // Keras writes to train and to validation
@@ -47,13 +47,13 @@ func (n *names) metric(folder, tag string) string {
 	}
 	switch owner, taken := n.Owner[tag]; {
 	case !taken:
-		n.Owner[tag] = folder
-	case owner != folder && strings.ContainsAny(base, "0123456789"):
+		n.Owner[tag] = dir
+	case owner != dir && strings.ContainsAny(base, "0123456789"):
 		if n.oneRun {
 			return tag
 		}
-		return "run" + strconv.Itoa(slices.Index(n.Folders, folder)+1) + "/" + tag
-	case owner != folder:
+		return "run" + strconv.Itoa(slices.Index(n.Folders, dir)+1) + "/" + tag
+	case owner != dir:
 		return base + "/" + tag
 	}
 	return tag

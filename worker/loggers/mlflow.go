@@ -22,31 +22,31 @@ import (
 
 var mlflowClient = client{
 	tool: "mlflow", title: "MLflow",
-	read:   func(f *file) ([]value, int64, error) { return f.open(f.readMetric) },
-	places: []string{"MLFLOW_TRACKING_URI"}, ids: []string{"MLFLOW_EXPERIMENT_ID", "MLFLOW_RUN_ID"},
-	environ: mlflowEnviron, find: (*trial).takeRuns,
-	logged: []string{"mlruns/*/*/artifacts", "mlruns/*/models/*/artifacts"}, artifact: func(dir string) string { return filepath.Base(filepath.Dir(dir)) },
+	read:         func(f *file) ([]loggedValue, int64, error) { return f.readIfGrown(f.readMLflowMetric) },
+	locationVars: []string{"MLFLOW_TRACKING_URI"}, idVars: []string{"MLFLOW_EXPERIMENT_ID", "MLFLOW_RUN_ID"},
+	environ: mlflowEnviron, findFiles: (*trial).addMLflowFiles,
+	artifactGlobs: []string{"mlruns/*/*/artifacts", "mlruns/*/models/*/artifacts"}, artifactName: func(dir string) string { return filepath.Base(filepath.Dir(dir)) },
 }
 
 // mlflowEnviron returns the variables by which the client finds the directory for its runs.
 func mlflowEnviron(attemptDir string) []string {
-	path := filepath.ToSlash(runsFolder(attemptDir))
+	path := filepath.ToSlash(mlflowDir(attemptDir))
 	if strings.Contains(path, "/artifacts/") {
 		return nil
 	}
-	folder := url.URL{Scheme: "file", Path: path}
+	uri := url.URL{Scheme: "file", Path: path}
 	return []string{
-		"MLFLOW_TRACKING_URI=" + folder.String(),
+		"MLFLOW_TRACKING_URI=" + uri.String(),
 		"MLFLOW_ALLOW_FILE_STORE=true", // recent versions refuse a directory without it
 		"MLFLOW_DISABLE_TELEMETRY=true",
 	}
 }
 
-func runsFolder(attemptDir string) string { return filepath.Join(attemptDir, "mlruns") }
+func mlflowDir(attemptDir string) string { return filepath.Join(attemptDir, "mlruns") }
 
-// takeRuns adds the metrics of MLflow's runs to the trial's files.
-func (t *trial) takeRuns() {
-	found, _ := filepath.Glob(filepath.Join(runsFolder(t.Dir), "*", "*", "metrics")) // the pattern is a good one
+// addMLflowFiles adds the metrics of MLflow's runs to the trial's files.
+func (t *trial) addMLflowFiles() {
+	found, _ := filepath.Glob(filepath.Join(mlflowDir(t.Dir), "*", "*", "metrics")) // the pattern is a good one
 	began := func(metrics string) int64 {
 		st, err := os.Stat(filepath.Join(filepath.Dir(metrics), "tags", "mlflow.user")) // written first, and once
 		if err != nil {
@@ -59,7 +59,7 @@ func (t *trial) takeRuns() {
 	}
 	for _, dir := range found {
 		_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error { // a run may be removed meanwhile
-			if err == nil && d.Type().IsRegular() && !t.state.has(path) {
+			if err == nil && d.Type().IsRegular() && !t.state.hasFile(path) {
 				name, _ := filepath.Rel(dir, path) // it is below
 				t.state.Files = append(t.state.Files, &file{Tool: "mlflow", Path: path, Metric: filepath.ToSlash(name), Run: filepath.Dir(dir)})
 			}
@@ -68,8 +68,8 @@ func (t *trial) takeRuns() {
 	}
 }
 
-// readMetric returns the next values of a metric in MLflow, and the offset behind them.
-func (f *file) readMetric(opened *os.File) (values []value, next int64, err error) {
+// readMLflowMetric returns the next values of a metric in MLflow, and the offset behind them.
+func (f *file) readMLflowMetric(opened *os.File) (values []loggedValue, next int64, err error) {
 	st, err := opened.Stat()
 	if err != nil || st.Size() <= f.Offset {
 		return nil, f.Offset, err
@@ -79,15 +79,15 @@ func (f *file) readMetric(opened *os.File) (values []value, next int64, err erro
 		return nil, f.Offset, err
 	}
 	piece = piece[:bytes.LastIndexByte(piece, '\n')+1]
-	if f.seen == nil { // an earlier agent may have read a part of the file
-		f.seen = map[entry]int64{}
-		before := make([]byte, min(f.Offset, maxRemembered))
+	if f.entryOffsets == nil { // an earlier agent may have read a part of the file
+		f.entryOffsets = map[mlflowEntry]int64{}
+		before := make([]byte, min(f.Offset, maxDeduplicatedBytes))
 		if _, err := opened.ReadAt(before, 0); err != nil {
 			return nil, f.Offset, err
 		}
-		f.entries(before[:bytes.LastIndexByte(before, '\n')+1], 0)
+		f.parseMLflowEntries(before[:bytes.LastIndexByte(before, '\n')+1], 0)
 	}
-	for _, e := range f.entries(piece, f.Offset) {
+	for _, e := range f.parseMLflowEntries(piece, f.Offset) {
 		p := protocol.Point{Metric: f.Metric, Step: e.step, Value: math.Float64frombits(e.bits)}
 		if e.millis != 0 {
 			p.Time = time.UnixMilli(e.millis)
@@ -96,23 +96,23 @@ func (f *file) readMetric(opened *os.File) (values []value, next int64, err erro
 			p.Step = f.Next
 		}
 		f.Next = p.Step + 1
-		values = append(values, value{p, f.Run})
+		values = append(values, loggedValue{p, f.Run})
 	}
 	return values, f.Offset + int64(len(piece)), nil
 }
 
-// entry is a line in the file of a metric. MLflow identifies a value by these three fields.
-type entry struct {
+// mlflowEntry is a line in the file of a metric. MLflow identifies a value by these three fields.
+type mlflowEntry struct {
 	millis, step int64
 	bits         uint64 // of the number
 }
 
-// maxRemembered is how many bytes at the beginning of a metric's file are remembered in order to recognize repetitions.
-const maxRemembered = 256 << 10
+// maxDeduplicatedBytes is how many bytes at the beginning of a metric's file are remembered in order to recognize repetitions.
+const maxDeduplicatedBytes = 256 << 10
 
-// entries parses the lines that begin at an offset of the file. It leaves out repetitions of earlier lines: autologging writes values
+// parseMLflowEntries parses the lines that begin at an offset of the file. It leaves out repetitions of earlier lines: autologging writes values
 // again when it links them to a model.
-func (f *file) entries(lines []byte, offset int64) (list []entry) {
+func (f *file) parseMLflowEntries(lines []byte, offset int64) (list []mlflowEntry) {
 	for line := range strings.Lines(string(lines)) {
 		offset += int64(len(line))
 		words := strings.Fields(line)
@@ -123,16 +123,16 @@ func (f *file) entries(lines []byte, offset int64) (list []entry) {
 		if !ok {
 			continue
 		}
-		e := entry{bits: math.Float64bits(number)}
+		e := mlflowEntry{bits: math.Float64bits(number)}
 		e.millis, _ = strconv.ParseInt(words[0], 10, 64) // the time may be missing
 		if len(words) > 2 {
 			e.step, _ = strconv.ParseInt(words[2], 10, 64)
 		}
-		if first, seen := f.seen[e]; seen && first != offset { // after a failure, a line is read again
+		if first, seen := f.entryOffsets[e]; seen && first != offset { // after a failure, a line is read again
 			continue
 		}
-		if offset <= maxRemembered {
-			f.seen[e] = offset
+		if offset <= maxDeduplicatedBytes {
+			f.entryOffsets[e] = offset
 		}
 		list = append(list, e)
 	}

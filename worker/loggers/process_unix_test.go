@@ -50,10 +50,10 @@ func TestEventFileBehindAWrapperScript(t *testing.T) {
 		w.Begin(writer)
 		w.Begin(neighbor)
 		if writerHasEnded {
-			w.look(w.running())
+			w.pollTrials(w.trialsToPoll())
 			end()
 		}
-		name := fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", time.Now().Unix(), host(), child)
+		name := fmt.Sprintf("events.out.tfevents.%d.%s.%d.0", time.Now().Unix(), currentHostName(), child)
 		if err := os.WriteFile(filepath.Join(writer.WorkDir, name), content, 0o644); err != nil {
 			t.Fatal(err)
 		}

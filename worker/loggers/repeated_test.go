@@ -27,10 +27,10 @@ func writeFile(t *testing.T, path string, content []byte) {
 func TestRepeatedValuesOfMLflow(t *testing.T) {
 	const curve = "1700000000000 0.9 0\n1700000000001 0.5 1\n1700000000002 0.5 2\n"
 	w, of := newWatcher(t), newTrial(t, "a")
-	path := filepath.Join(runsFolder(of.Dir), "0", "r", "metrics", "loss")
+	path := filepath.Join(mlflowDir(of.Dir), "0", "r", "metrics", "loss")
 	writeFile(t, path, []byte(curve))
 	w.Begin(of)
-	w.look(w.running())
+	w.pollTrials(w.trialsToPoll())
 	writeFile(t, path, []byte(curve+curve+"1700000000003 0.9 0\n"))
 	newWatcher(t).End(of, false)
 	if diff := cmp.Diff([]string{"loss 0 0.9", "loss 1 0.5", "loss 2 0.5", "loss 3 0.9"}, reported(t, of)); diff != "" {
@@ -40,7 +40,7 @@ func TestRepeatedValuesOfMLflow(t *testing.T) {
 
 func TestMLflowOfAVeryShortTrial(t *testing.T) {
 	of := newTrial(t, "a")
-	writeFile(t, filepath.Join(runsFolder(of.Dir), "0", "r", "metrics", "loss"), []byte("1700000000000 0.9 0\n"))
+	writeFile(t, filepath.Join(mlflowDir(of.Dir), "0", "r", "metrics", "loss"), []byte("1700000000000 0.9 0\n"))
 	of.Began = time.Now().Add(time.Hour) // the trial counts as young on a machine of any speed
 	newWatcher(t).End(of, false)
 	if diff := cmp.Diff([]string{"loss 0 0.9"}, reported(t, of)); diff != "" {

@@ -34,11 +34,11 @@ var errDamaged = errors.New("the event file is damaged")
 var tensorBoardClient = client{tool: "tensorboard", title: "TensorBoard", read: (*file).readEvents}
 
 // readEvents returns the next scalars in an event file, and the offset behind them.
-func (f *file) readEvents() ([]value, int64, error) {
-	return f.open(func(opened *os.File) (values []value, next int64, err error) {
+func (f *file) readEvents() ([]loggedValue, int64, error) {
+	return f.readIfGrown(func(opened *os.File) (values []loggedValue, next int64, err error) {
 		scalars, next, err := readScalars(opened, f.Offset)
 		for _, p := range scalars {
-			values = append(values, value{p, filepath.Dir(f.Path)})
+			values = append(values, loggedValue{p, filepath.Dir(f.Path)})
 		}
 		return values, next, err
 	})
@@ -93,9 +93,9 @@ func checksum(b []byte) uint32 {
 	return (c>>15 | c<<17) + 0xa282ead8
 }
 
-// fields calls f with each field of a protobuf message. value has the bytes of a length-delimited field, and number
+// forEachProtoField calls f with each field of a protobuf message. value has the bytes of a length-delimited field, and number
 // the value of any other. Bytes that are no message end the loop.
-func fields(message []byte, f func(field protowire.Number, value []byte, number uint64)) {
+func forEachProtoField(message []byte, f func(field protowire.Number, value []byte, number uint64)) {
 	for len(message) > 0 {
 		field, kind, n := protowire.ConsumeTag(message)
 		if n < 0 {
@@ -131,7 +131,7 @@ func appendScalars(list []protocol.Point, event []byte) []protocol.Point {
 	var at time.Time
 	var step int64
 	var summary []byte
-	fields(event, func(field protowire.Number, value []byte, number uint64) {
+	forEachProtoField(event, func(field protowire.Number, value []byte, number uint64) {
 		switch field {
 		case 1:
 			seconds, part := math.Modf(math.Float64frombits(number))
@@ -142,27 +142,27 @@ func appendScalars(list []protocol.Point, event []byte) []protocol.Point {
 			summary = value
 		}
 	})
-	fields(summary, func(_ protowire.Number, value []byte, _ uint64) {
-		p, is := protocol.Point{Step: step, Time: at}, false
-		fields(value, func(field protowire.Number, value []byte, number uint64) {
+	forEachProtoField(summary, func(_ protowire.Number, value []byte, _ uint64) {
+		p, isScalar := protocol.Point{Step: step, Time: at}, false
+		forEachProtoField(value, func(field protowire.Number, value []byte, number uint64) {
 			switch field {
 			case 1:
 				p.Metric = string(value)
 			case 2:
-				p.Value, is = short(uint32(number)), true
+				p.Value, isScalar = shortestFloat64(uint32(number)), true
 			case 8:
-				p.Value, is = scalarTensor(value)
+				p.Value, isScalar = parseScalarTensor(value)
 			}
 		})
-		if is && p.Metric != "" && len(p.Metric) <= protocol.MaxName && !strings.HasPrefix(p.Metric, "_hparams_/") {
+		if isScalar && p.Metric != "" && len(p.Metric) <= protocol.MaxName && !strings.HasPrefix(p.Metric, "_hparams_/") {
 			list = append(list, p)
 		}
 	})
 	return list
 }
 
-// short returns a float32 as the float64 with the same shortest text: 0.31, and not 0.3100000023841858.
-func short(bits uint32) float64 {
+// shortestFloat64 returns a float32 as the float64 with the same shortest text: 0.31, and not 0.3100000023841858.
+func shortestFloat64(bits uint32) float64 {
 	v := math.Float32frombits(bits)
 	long, err := strconv.ParseFloat(strconv.FormatFloat(float64(v), 'g', -1, 32), 64)
 	if err != nil {
@@ -179,12 +179,12 @@ const (
 	typeInt64  = 9
 )
 
-// scalarTensor returns the number in a tensor without dimensions. TensorFlow 2 and Keras record scalars as such
+// parseScalarTensor returns the number in a tensor without dimensions. TensorFlow 2 and Keras record scalars as such
 // tensors.
-func scalarTensor(tensor []byte) (v float64, is bool) {
+func parseScalarTensor(tensor []byte) (v float64, ok bool) {
 	kind, dimensions := uint64(0), false
 	var content []byte
-	fields(tensor, func(field protowire.Number, value []byte, number uint64) {
+	forEachProtoField(tensor, func(field protowire.Number, value []byte, number uint64) {
 		switch field {
 		case 1:
 			kind = number
@@ -213,7 +213,7 @@ func scalarTensor(tensor []byte) (v float64, is bool) {
 	}
 	switch kind {
 	case typeFloat:
-		return short(binary.LittleEndian.Uint32(content)), true
+		return shortestFloat64(binary.LittleEndian.Uint32(content)), true
 	case typeDouble:
 		return math.Float64frombits(binary.LittleEndian.Uint64(content)), true
 	case typeInt32:

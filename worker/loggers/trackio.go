@@ -19,31 +19,31 @@ import (
 // inbox, with numbered files. A file is complete when it appears, and never changes.
 
 var trackioClient = client{
-	tool: "trackio", title: "trackio", read: (*file).readFragment,
-	places:  []string{"TRACKIO_DIR", "TRACKIO_SERVER_URL", "TRACKIO_SPACE_ID", "TRACKIO_BUCKET_ID", "TRACKIO_STORAGE_MODE"},
-	environ: trackioEnviron, find: (*trial).takeInbox,
-	logged: []string{"trackio/media", "trackio/artifacts"}, artifact: filepath.Base,
+	tool: "trackio", title: "trackio", read: (*file).readTrackioFile,
+	locationVars: []string{"TRACKIO_DIR", "TRACKIO_SERVER_URL", "TRACKIO_SPACE_ID", "TRACKIO_BUCKET_ID", "TRACKIO_STORAGE_MODE"},
+	environ:      trackioEnviron, findFiles: (*trial).addTrackioDirs,
+	artifactGlobs: []string{"trackio/media", "trackio/artifacts"}, artifactName: filepath.Base,
 }
 
 // trackioEnviron returns the variables by which the client writes to a directory of the attempt.
 func trackioEnviron(attemptDir string) []string {
-	return []string{"TRACKIO_DIR=" + trackioFolder(attemptDir), "TRACKIO_STORAGE_MODE=jsonl"}
+	return []string{"TRACKIO_DIR=" + trackioDir(attemptDir), "TRACKIO_STORAGE_MODE=jsonl"}
 }
 
-func trackioFolder(attemptDir string) string { return filepath.Join(attemptDir, "trackio") }
+func trackioDir(attemptDir string) string { return filepath.Join(attemptDir, "trackio") }
 
-// takeInbox adds the directories of the client's processes to the trial's files.
-func (t *trial) takeInbox() {
-	found, _ := filepath.Glob(filepath.Join(trackioFolder(t.Dir), "inbox", "*")) // the pattern is a good one
+// addTrackioDirs adds the directories of the client's processes to the trial's files.
+func (t *trial) addTrackioDirs() {
+	found, _ := filepath.Glob(filepath.Join(trackioDir(t.Dir), "inbox", "*")) // the pattern is a good one
 	for _, dir := range found {
-		if !t.state.has(dir) {
+		if !t.state.hasFile(dir) {
 			t.state.Files = append(t.state.Files, &file{Tool: "trackio", Path: dir})
 		}
 	}
 }
 
-// readFragment returns the values in the next file of a process.
-func (f *file) readFragment() (values []value, next int64, err error) {
+// readTrackioFile returns the values in the next file of a process.
+func (f *file) readTrackioFile() (values []loggedValue, next int64, err error) {
 	content, err := os.ReadFile(filepath.Join(f.Path, fmt.Sprintf("%08d.jsonl", f.Offset)))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, f.Offset, nil
@@ -63,18 +63,18 @@ func (f *file) readFragment() (values []value, next int64, err error) {
 		if json.Unmarshal(line, &record) != nil || record.Kind != "metric" {
 			continue // measurements of the machine, and alerts
 		}
-		numbers(record.Metrics, "", func(name string, number float64) {
+		forEachNumber(record.Metrics, "", func(name string, number float64) {
 			p := protocol.Point{Metric: name, Step: record.Step, Value: number, Time: record.Time}
-			values = append(values, value{p, record.Run + "/" + record.ID})
+			values = append(values, loggedValue{p, record.Run + "/" + record.ID})
 		})
 	}
-	slices.SortStableFunc(values, func(a, b value) int { return strings.Compare(a.Metric, b.Metric) })
+	slices.SortStableFunc(values, func(a, b loggedValue) int { return strings.Compare(a.Metric, b.Metric) })
 	return values, f.Offset + 1, nil
 }
 
-// numbers calls f with each number in a JSON object. A number in an inner object has the object's name as a prefix. An
+// forEachNumber calls f with each number in a JSON object. A number in an inner object has the object's name as a prefix. An
 // object with a _type is a picture or a table.
-func numbers(object map[string]any, prefix string, f func(name string, number float64)) {
+func forEachNumber(object map[string]any, prefix string, f func(name string, number float64)) {
 	if object["_type"] != nil {
 		return
 	}
@@ -88,7 +88,7 @@ func numbers(object map[string]any, prefix string, f func(name string, number fl
 				f(prefix+name, number)
 			}
 		case map[string]any:
-			numbers(v, prefix+name+".", f)
+			forEachNumber(v, prefix+name+".", f)
 		}
 	}
 }

@@ -23,8 +23,8 @@ type runFile struct {
 	reader *wandb.RunReader
 }
 
-// takeRunFiles adds the trial's own run files among some paths, and returns the paths that are no run files.
-func (t *trial) takeRunFiles(paths []string) (others []string) {
+// addRunFiles adds the trial's own run files among some paths, and returns the paths that are no run files.
+func (t *trial) addRunFiles(paths []string) (others []string) {
 	slices.Sort(paths) // by the time in their names
 	for _, path := range paths {
 		if !wandb.IsRunFile(path) {
@@ -52,8 +52,8 @@ func (t *trial) takeRunFiles(paths []string) (others []string) {
 // announcedRun matches the line in which the client names a run's directory, unless it is silenced.
 var announcedRun = lazyregexp.New(`Run data is saved locally in ([^\r\n]+)`)
 
-// searchRuns looks for run files where the search of the working directory does not reach.
-func (t *trial) searchRuns() {
+// searchForRunFiles looks for run files where the search of the working directory does not reach.
+func (t *trial) searchForRunFiles() {
 	root := t.WandbDir
 	if !filepath.IsAbs(root) {
 		root = filepath.Join(t.WorkDir, root)
@@ -67,19 +67,19 @@ func (t *trial) searchRuns() {
 		}
 	}
 	for _, dir := range dirs {
-		t.takeRunFiles(search(dir, "", t.Began))
+		t.addRunFiles(findLoggerFiles(dir, "", t.Began))
 	}
 }
 
-// readRuns adds what is new in the trial's run files to its report.
-func (t *trial) readRuns() {
+// followRunFiles adds what is new in the trial's run files to its report.
+func (t *trial) followRunFiles() {
 	var undecided []string // they were still empty, and may be closed by now
 	for path, decided := range t.seenRuns {
 		if !decided {
 			undecided = append(undecided, path)
 		}
 	}
-	t.takeRunFiles(undecided)
+	t.addRunFiles(undecided)
 	for _, r := range t.state.Runs {
 		if err := t.followRun(r); err != nil && t.ended { // until then, the next look tries again
 			t.watcher.Log.Warn("some metrics of the W&B client are not recorded", "attempt", t.Key, "file", r.Path, "err", err)
@@ -93,9 +93,9 @@ func (t *trial) followRun(r *runFile) error {
 	}
 	for !r.Done {
 		before := r.Offset
-		lines, offset, unread := r.reader.History(r.Path)
-		if errors.Is(unread, fs.ErrNotExist) { // the script has cleaned up
-			unread = nil
+		lines, offset, readErr := r.reader.History(r.Path)
+		if errors.Is(readErr, fs.ErrNotExist) { // the script has cleaned up
+			readErr = nil
 		}
 		r.Offset = offset
 		atEnd := len(lines) == 0
@@ -103,17 +103,17 @@ func (t *trial) followRun(r *runFile) error {
 			lines, r.Done = r.reader.Summary(), true
 		}
 		if len(lines) > 0 {
-			if err := t.add(lines); err != nil {
+			if err := t.appendToReport(lines); err != nil {
 				*r = runFile{Path: r.Path, Offset: before}
 				return err
 			}
 		}
 		if atEnd {
-			return unread
+			return readErr
 		}
 	}
 	return nil
 }
 
 // HasWandbRuns reports whether run files of the W&B client were read for the attempt in a directory.
-func HasWandbRuns(attemptDir string) bool { return len(stateOf(attemptDir).Runs) > 0 }
+func HasWandbRuns(attemptDir string) bool { return len(loadState(attemptDir).Runs) > 0 }

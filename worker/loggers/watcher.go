@@ -47,7 +47,7 @@ type Watcher struct {
 
 	mu     sync.Mutex
 	trials map[string]*trial
-	taken  map[string]claim // the files that belong to some trial, by path
+	claims map[string]claim // the files that belong to some trial, by path
 }
 
 // claim says which attempt has a file, and since when.
@@ -59,53 +59,53 @@ type claim struct {
 	shared bool
 }
 
-// sharedWithin is how long after the time in its name a file may be opened by another trial.
-const sharedWithin = 2 * time.Second
+// sharingWindow is how long after the time in its name a file may be opened by another trial.
+const sharingWindow = 2 * time.Second
 
 const (
-	// young is the age below which a trial is left alone. No training writes event files so soon.
-	young = 100 * time.Millisecond
-	// pause is the shortest time between two looks, and maxPause the longest.
-	pause    = 100 * time.Millisecond
-	maxPause = 2 * time.Second
-	// glance is the shortest time between two looks at open files.
-	glance = 10 * time.Millisecond
-	// share limits the share of time that looks take: the next look waits share times as long as the last took.
-	share = 50
-	// searchPause is the time until the first search of the working directory, and at least between two.
-	searchPause = time.Second
+	// minTrialAge is the age below which a trial is left alone. No training writes event files so soon.
+	minTrialAge = 100 * time.Millisecond
+	// minPollInterval is the shortest time between two looks, and maxPollInterval the longest.
+	minPollInterval = 100 * time.Millisecond
+	maxPollInterval = 2 * time.Second
+	// openFilesInterval is the shortest time between two looks at open files.
+	openFilesInterval = 10 * time.Millisecond
+	// pauseFactor limits the share of time that looks take: the next look waits share times as long as the last took.
+	pauseFactor = 50
+	// searchInterval is the time until the first search of the working directory, and at least between two.
+	searchInterval = time.Second
 )
 
 // Begin makes the watcher look at an attempt, whose process was just started, or was started by an earlier agent.
-func (w *Watcher) Begin(of Trial) {
-	t := &trial{Trial: of, watcher: w, pids: map[int]bool{of.PID: true}, alive: []int{of.PID}}
+func (w *Watcher) Begin(attempt Trial) {
+	t := &trial{Trial: attempt, watcher: w, pids: map[int]bool{attempt.PID: true}, livePIDs: []int{attempt.PID}}
 	if t.WorkDir == "" {
-		t.WorkDir = workDirOf(of.PID)
-		t.restore()
+		t.WorkDir = workDirOf(attempt.PID)
+		t.restoreState()
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.prepare()
+	w.initMaps()
 	for _, other := range w.trials {
 		if other.WorkDir == t.WorkDir {
-			other.beside, t.beside = true, true
+			other.sharedWorkDir, t.sharedWorkDir = true, true
 		}
 	}
-	w.trials[of.Key] = t
+	w.trials[attempt.Key] = t
 }
 
-// prepare makes the zero value ready. The caller holds mu.
-func (w *Watcher) prepare() {
+// initMaps makes the zero value ready. The caller holds mu.
+func (w *Watcher) initMaps() {
 	if w.trials == nil {
-		w.trials, w.taken = map[string]*trial{}, map[string]claim{}
+		w.trials, w.claims = map[string]*trial{}, map[string]claim{}
 	}
 }
 
 // Run looks at the trials until done is closed.
 func (w *Watcher) Run(done <-chan struct{}) {
-	next := time.NewTimer(pause)
+	next := time.NewTimer(minPollInterval)
 	defer next.Stop()
-	var looked time.Time
+	var polledAt time.Time
 	var took time.Duration
 	for {
 		select {
@@ -113,63 +113,63 @@ func (w *Watcher) Run(done <-chan struct{}) {
 			return
 		case <-next.C:
 		}
-		trials := w.running()
+		trials := w.trialsToPoll()
 		began := time.Now()
-		if began.Sub(looked) >= max(pauseOf(trials), share*took) {
-			took = w.look(trials)
-			looked = time.Now()
+		if began.Sub(polledAt) >= max(pollInterval(trials), pauseFactor*took) {
+			took = w.pollTrials(trials)
+			polledAt = time.Now()
 		}
 		began = time.Now()
-		again := w.glance(trials)
-		next.Reset(max(again, share*time.Since(began)))
+		again := w.checkOpenFiles(trials)
+		next.Reset(max(again, pauseFactor*time.Since(began)))
 	}
 }
 
-// pauseOf returns the time between two looks at trials: the longer they have run, the less often something is new.
-func pauseOf(trials []*trial) time.Duration {
-	longest := maxPause
+// pollInterval returns the time between two looks at trials: the longer they have run, the less often something is new.
+func pollInterval(trials []*trial) time.Duration {
+	longest := maxPollInterval
 	for _, t := range trials {
-		longest = min(longest, max(pause, time.Since(t.Began)/20))
+		longest = min(longest, max(minPollInterval, time.Since(t.Began)/20))
 	}
 	return longest
 }
 
-// running returns the trials that have run for a moment.
-func (w *Watcher) running() []*trial {
+// trialsToPoll returns the trials that have run for a moment.
+func (w *Watcher) trialsToPoll() []*trial {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.DeleteFunc(slices.Collect(maps.Values(w.trials)), func(t *trial) bool { return time.Since(t.Began) < young })
+	return slices.DeleteFunc(slices.Collect(maps.Values(w.trials)), func(t *trial) bool { return time.Since(t.Began) < minTrialAge })
 }
 
-// glance looks only at the files that processes have open, and returns when to do so again. A file's name may not say
+// checkOpenFiles looks only at the files that processes have open, and returns when to do so again. A file's name may not say
 // whose it is. If several trials run in a directory, the open file says it, and a short training run closes it soon.
-func (w *Watcher) glance(trials []*trial) (again time.Duration) {
-	again = pause
+func (w *Watcher) checkOpenFiles(trials []*trial) (nextDelay time.Duration) {
+	nextDelay = minPollInterval
 	for _, t := range trials {
-		if !w.isBeside(t) {
+		if !w.sharesWorkDir(t) {
 			continue
 		}
-		wait := max(glance, time.Since(t.Began)/1000)
+		wait := max(openFilesInterval, time.Since(t.Began)/1000)
 		t.mu.Lock()
-		if time.Since(t.glanced) >= wait {
-			t.takeOpen()
-			t.glanced = time.Now()
+		if time.Since(t.openFilesCheckedAt) >= wait {
+			t.addOpenFiles()
+			t.openFilesCheckedAt = time.Now()
 		}
 		t.mu.Unlock()
-		again = min(again, wait)
+		nextDelay = min(nextDelay, wait)
 	}
-	return again
+	return nextDelay
 }
 
-// isBeside reports whether another trial has run in the trial's working directory at the same time.
-func (w *Watcher) isBeside(t *trial) bool {
+// sharesWorkDir reports whether another trial has run in the trial's working directory at the same time.
+func (w *Watcher) sharesWorkDir(t *trial) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return t.beside
+	return t.sharedWorkDir
 }
 
-// look finds the processes of the trials, and what is new in their files. It returns the cost that delays the next look.
-func (w *Watcher) look(trials []*trial) time.Duration {
+// pollTrials finds the processes of the trials, and what is new in their files. It returns the cost that delays the next look.
+func (w *Watcher) pollTrials(trials []*trial) time.Duration {
 	if len(trials) == 0 {
 		return 0
 	}
@@ -178,18 +178,18 @@ func (w *Watcher) look(trials []*trial) time.Duration {
 	for i, t := range trials {
 		leaders[i] = t.PID
 	}
-	thisHost.add(host())
+	thisHost.add(currentHostName())
 	var families map[int][]int
 	known := false
 	if !began.Before(w.nextListing) {
 		families, known = processesOf(leaders)
 		if !known { // a listing without /proc is slow, so it has its own pause and does not delay the metrics
-			w.nextListing = time.Now().Add(share * time.Since(began))
+			w.nextListing = time.Now().Add(pauseFactor * time.Since(began))
 			began = time.Now()
 		}
 	}
 	for _, t := range trials {
-		t.look(families[t.PID], known)
+		t.pollFiles(families[t.PID], known)
 	}
 	return time.Since(began)
 }
@@ -197,47 +197,47 @@ func (w *Watcher) look(trials []*trial) time.Duration {
 // End reads the rest of an attempt's files, after its processes have ended. reported says that the report has metrics of
 // loggers. doubt says why others are not in it; it is empty if there are none. untouched says that the attempt has left
 // nothing in its own directories.
-func (w *Watcher) End(of Trial, untouched bool) (reported bool, doubt string) {
+func (w *Watcher) End(attempt Trial, untouched bool) (reported bool, warning string) {
 	w.mu.Lock()
-	w.prepare()
-	t := w.trials[of.Key]
+	w.initMaps()
+	t := w.trials[attempt.Key]
 	w.mu.Unlock()
-	if time.Since(of.Began) < young && (untouched || !of.mayHaveLogged()) {
-		w.forget(of.Key)
+	if time.Since(attempt.Began) < minTrialAge && (untouched || !attempt.mayHaveLogged()) {
+		w.removeTrial(attempt.Key)
 		return false, ""
 	}
 	if t == nil { // it ended at once, or without an agent
-		t = &trial{Trial: of, watcher: w, pids: map[int]bool{}}
-		t.restore()
+		t = &trial{Trial: attempt, watcher: w, pids: map[int]bool{}}
+		t.restoreState()
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.ended = true
-	thisHost.add(host())
-	t.takeOwn()
-	if !of.NoEventFiles {
-		t.search()
+	thisHost.add(currentHostName())
+	t.addAttemptDirFiles()
+	if !attempt.NoEventFiles {
+		t.searchForFiles()
 	}
-	t.read()
-	t.addMissing()
-	if err := t.keepLogged(); err != nil {
+	t.reportNewValues()
+	t.reportMissingPoints()
+	if err := t.moveLoggedArtifacts(); err != nil {
 		w.Log.Warn("files that the trial passed to a logger are lost", "attempt", t.Key, "err", err)
 	}
-	w.forget(of.Key)
-	if t.doubtful != "" {
-		doubt = fmt.Sprintf("the metrics in %s are not recorded, because concurrent trials wrote there and the file does not identify its trial; "+
-			"hint: let each trial write to its own directory, such as ${artifacts}, or list the log directory under outputs in the sweep file", t.doubtful)
+	w.removeTrial(attempt.Key)
+	if t.ambiguousFile != "" {
+		warning = fmt.Sprintf("the metrics in %s are not recorded, because concurrent trials wrote there and the file does not identify its trial; "+
+			"hint: let each trial write to its own directory, such as ${artifacts}, or list the log directory under outputs in the sweep file", t.ambiguousFile)
 	}
-	return t.reported, doubt
+	return t.reported, warning
 }
 
 // mayHaveLogged reports whether a logger may have written to the attempt's own directories.
 func (t Trial) mayHaveLogged() bool {
-	return changed(exec.ArtifactDir(t.Dir), t.Began) || fileio.IsDir(runsFolder(t.Dir))
+	return isModifiedSince(exec.ArtifactDir(t.Dir), t.Began) || fileio.IsDir(mlflowDir(t.Dir))
 }
 
-// forget removes a trial, and the files that no running trial could take for its own.
-func (w *Watcher) forget(key string) {
+// removeTrial removes a trial, and the files that no running trial could take for its own.
+func (w *Watcher) removeTrial(key string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.trials, key)
@@ -247,5 +247,5 @@ func (w *Watcher) forget(key string) {
 			oldest = t.Began
 		}
 	}
-	maps.DeleteFunc(w.taken, func(_ string, c claim) bool { return c.at.Before(oldest.Add(-time.Second)) })
+	maps.DeleteFunc(w.claims, func(_ string, c claim) bool { return c.at.Before(oldest.Add(-time.Second)) })
 }

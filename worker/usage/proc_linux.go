@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// used is what processes have used since they began.
-type used struct {
+// counters is what processes have used since they began.
+type counters struct {
 	cpu  time.Duration
 	disk int64 // bytes read from disks and written to them
 }
@@ -20,8 +20,8 @@ type used struct {
 // tick is the unit of times in /proc: the kernel shows programs 100 ticks a second on every machine.
 const tick = 10 * time.Millisecond
 
-// usedBy sums over processes. Times and traffic of a child that has ended are in its parent's.
-func usedBy(pids []int) (u used) {
+// readCounters sums over processes. Times and traffic of a child that has ended are in its parent's.
+func readCounters(pids []int) (u counters) {
 	for _, pid := range pids {
 		dir := "/proc/" + strconv.Itoa(pid)
 		stat, err := os.ReadFile(dir + "/stat")
@@ -32,12 +32,12 @@ func usedBy(pids []int) (u used) {
 		// kernel, and of its children that have ended.
 		f := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
 		for i := 11; i < 15 && i < len(f); i++ {
-			u.cpu += time.Duration(number(string(f[i]))) * tick
+			u.cpu += time.Duration(parseIntOrZero(string(f[i]))) * tick
 		}
 		if b, err := os.ReadFile(dir + "/io"); err == nil {
 			for line := range strings.Lines(string(b)) {
 				if name, n, _ := strings.Cut(line, ": "); name == "read_bytes" || name == "write_bytes" {
-					u.disk += number(strings.TrimSpace(n))
+					u.disk += parseIntOrZero(strings.TrimSpace(n))
 				}
 			}
 		}
@@ -54,7 +54,7 @@ func memoryOf(pids []int) (bytes int64) {
 			if b, err := os.ReadFile(dir + "/smaps_rollup"); err == nil {
 				for line := range strings.Lines(string(b)) {
 					if f := strings.Fields(line); len(f) > 1 && f[0] == "Pss:" {
-						bytes += number(f[1]) << 10
+						bytes += parseIntOrZero(f[1]) << 10
 					}
 				}
 				continue
@@ -62,15 +62,15 @@ func memoryOf(pids []int) (bytes int64) {
 		}
 		if b, err := os.ReadFile(dir + "/statm"); err == nil {
 			if f := strings.Fields(string(b)); len(f) > 1 {
-				bytes += number(f[1]) * int64(os.Getpagesize())
+				bytes += parseIntOrZero(f[1]) * int64(os.Getpagesize())
 			}
 		}
 	}
 	return bytes
 }
 
-// spent returns the CPU time of this thread.
-func spent() time.Duration {
+// threadCPUTime returns the CPU time of this thread.
+func threadCPUTime() time.Duration {
 	var t unix.Timespec
 	if unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) != nil {
 		return 0
@@ -78,7 +78,7 @@ func spent() time.Duration {
 	return time.Duration(t.Nano())
 }
 
-func number(text string) int64 {
+func parseIntOrZero(text string) int64 {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
 		return 0
@@ -86,9 +86,9 @@ func number(text string) int64 {
 	return n
 }
 
-// traffic returns how many bytes the machine has received and sent, without those to itself. Bridges and the like repeat what
+// networkBytes returns how many bytes the machine has received and sent, without those to itself. Bridges and the like repeat what
 // devices carry. So they count only where no device is seen, as in a container. It is negative if it is not known.
-func traffic() int64 {
+func networkBytes() int64 {
 	b, err := os.ReadFile("/proc/net/dev")
 	if err != nil {
 		return -1
@@ -101,7 +101,7 @@ func traffic() int64 {
 		if !ok || name == "lo" || len(f) < 9 {
 			continue
 		}
-		carried := number(f[0]) + number(f[8])
+		carried := parseIntOrZero(f[0]) + parseIntOrZero(f[8])
 		if _, err := os.Stat(filepath.Join("/sys/class/net", name, "device")); err == nil {
 			devices += carried
 		} else {

@@ -19,11 +19,11 @@ import (
 const (
 	// Every is the time between two looks.
 	Every = 5 * time.Second
-	// share bounds the CPU time of looks: the next look waits share times as long as the last one took. Counting the memory of
+	// pauseFactor bounds the CPU time of looks: the next look waits share times as long as the last one took. Counting the memory of
 	// several processes takes longest, and waits on its own.
-	share = 1000
-	// young is the age below which a trial is not measured: its first point would say little.
-	young = time.Second
+	pauseFactor = 1000
+	// minTrialAge is the age below which a trial is not measured: its first point would say little.
+	minTrialAge = time.Second
 )
 
 // Trial is what the meter needs to know about an attempt that runs.
@@ -45,31 +45,31 @@ type Points struct {
 
 // Meter measures trials. The zero value is ready for use. A Meter is for one goroutine.
 type Meter struct {
-	trials  map[sweeps.AttemptRef]*measured
-	looked  time.Time
-	network int64     // bytes that the machine had received and sent at the last look
-	memory  time.Time // when to count the memory of trials with several processes again
+	trials           map[sweeps.AttemptRef]*trialUsage
+	sampledAt        time.Time
+	networkBytes     int64     // bytes that the machine had received and sent at the last look
+	nextMemorySample time.Time // when to count the memory of trials with several processes again
 }
 
-// measured is a trial between two points.
-type measured struct {
-	looked time.Time // when its processes were looked at; zero if they never were
-	since  time.Time // when the last points were made
-	late   bool      // an earlier agent started it, and may have measured it
-	read   time.Time // when its GPUs were looked at
-	used   used
-	values map[string]*value
+// trialUsage is a trial between two points.
+type trialUsage struct {
+	sampledAt   time.Time // when its processes were looked at; zero if they never were
+	lastPointAt time.Time // when the last points were made
+	isAdopted   bool      // an earlier agent started it, and may have measured it
+	gpuReadAt   time.Time // when its GPUs were looked at
+	counters    counters
+	values      map[string]*accumulator
 }
 
-// value gathers the measurements of a series until the next point.
-type value struct {
-	sum, weight float64
-	greatest    bool
-	begun       bool // there is a point
+// accumulator gathers the measurements of a series until the next point.
+type accumulator struct {
+	sum, weight  float64
+	keepsMaximum bool
+	hasPoint     bool // there is a point
 }
 
-func (v *value) add(x, weight float64) {
-	if v.greatest {
+func (v *accumulator) add(x, weight float64) {
+	if v.keepsMaximum {
 		v.sum, v.weight = max(v.sum, x), 1
 		return
 	}
@@ -79,55 +79,55 @@ func (v *value) add(x, weight float64) {
 
 // Look measures the trials, and returns the points that are due. The next look should come after the pause at the earliest.
 func (m *Meter) Look(now time.Time, trials []Trial) (due []Points, pause time.Duration) {
-	trials = slices.DeleteFunc(trials, func(t Trial) bool { return now.Sub(t.Began) < young || t.PID <= 0 })
+	trials = slices.DeleteFunc(trials, func(t Trial) bool { return now.Sub(t.Began) < minTrialAge || t.PID <= 0 })
 	if len(trials) == 0 {
-		m.trials, m.looked = nil, time.Time{}
+		m.trials, m.sampledAt = nil, time.Time{}
 		return nil, 0
 	}
 	runtime.LockOSThread() // its CPU time is what the look costs
 	defer runtime.UnlockOSThread()
-	began := spent()
+	began := threadCPUTime()
 	leaders := make([]int, len(trials))
 	for i, t := range trials {
 		leaders[i] = t.PID
 	}
 	families, known := exec.Families(leaders)
-	network, elapsed := traffic(), now.Sub(m.looked).Seconds()
+	network, elapsed := networkBytes(), now.Sub(m.sampledAt).Seconds()
 	rate := -1.0
-	if !m.looked.IsZero() && elapsed > 0 && m.network >= 0 && network >= m.network {
-		rate = float64(network-m.network) / elapsed
+	if !m.sampledAt.IsZero() && elapsed > 0 && m.networkBytes >= 0 && network >= m.networkBytes {
+		rate = float64(network-m.networkBytes) / elapsed
 	}
-	m.looked, m.network = now, network
-	memory, counting := !now.Before(m.memory), time.Duration(0)
-	held := map[sweeps.AttemptRef]*measured{}
+	m.sampledAt, m.networkBytes = now, network
+	isMemoryDue, memoryCost := !now.Before(m.nextMemorySample), time.Duration(0)
+	running := map[sweeps.AttemptRef]*trialUsage{}
 	for _, t := range trials {
-		of := m.trials[t.Ref]
-		if of == nil {
-			of = &measured{values: map[string]*value{}, late: now.Sub(t.Began) > 2*Every}
+		tu := m.trials[t.Ref]
+		if tu == nil {
+			tu = &trialUsage{values: map[string]*accumulator{}, isAdopted: now.Sub(t.Began) > 2*Every}
 		}
-		held[t.Ref] = of
+		running[t.Ref] = tu
 		if known {
 			pids := families[t.PID]
-			of.processes(now, t, usedBy(pids))
-			if len(pids) == 1 || memory || of.values[sweeps.UsageMemory] == nil {
-				start := spent()
-				of.add(sweeps.UsageMemory, float64(memoryOf(pids))/gibi, 1)
-				counting += spent() - start
+			tu.addProcessUsage(now, t, readCounters(pids))
+			if len(pids) == 1 || isMemoryDue || tu.values[sweeps.UsageMemory] == nil {
+				start := threadCPUTime()
+				tu.add(sweeps.UsageMemory, float64(memoryOf(pids))/gibi, 1)
+				memoryCost += threadCPUTime() - start
 			}
 		}
 		if rate >= 0 {
-			of.add(sweeps.UsageNetwork, rate/mebi, elapsed)
+			tu.add(sweeps.UsageNetwork, rate/mebi, elapsed)
 		}
-		of.gpus(t)
-		if points := of.due(now, t); len(points) > 0 {
+		tu.addGPUUsage(t)
+		if points := tu.takeDuePoints(now, t); len(points) > 0 {
 			due = append(due, Points{t.Ref, points})
 		}
 	}
-	m.trials = held // without those that have ended
-	if memory {
-		m.memory = now.Add(share * counting)
+	m.trials = running // without those that have ended
+	if isMemoryDue {
+		m.nextMemorySample = now.Add(pauseFactor * memoryCost)
 	}
-	return due, share * (spent() - began - counting)
+	return due, pauseFactor * (threadCPUTime() - began - memoryCost)
 }
 
 const (
@@ -135,67 +135,67 @@ const (
 	gibi = 1 << 30
 )
 
-func (of *measured) add(name string, x, weight float64) {
-	v := of.values[name]
+func (tu *trialUsage) add(name string, x, weight float64) {
+	v := tu.values[name]
 	if v == nil {
-		v = &value{greatest: name == sweeps.UsageMemory || name == sweeps.UsageGPUMemory}
-		of.values[name] = v
+		v = &accumulator{keepsMaximum: name == sweeps.UsageMemory || name == sweeps.UsageGPUMemory}
+		tu.values[name] = v
 	}
 	v.add(x, weight)
 }
 
-// processes adds what the trial's processes have used since the last look.
-func (of *measured) processes(now time.Time, t Trial, u used) {
-	from, before := of.looked, of.used
-	of.looked, of.used = now, u
+// addProcessUsage adds what the trial's processes have used since the last look.
+func (tu *trialUsage) addProcessUsage(now time.Time, t Trial, u counters) {
+	from, before := tu.sampledAt, tu.counters
+	tu.sampledAt, tu.counters = now, u
 	if from.IsZero() {
-		if of.late {
+		if tu.isAdopted {
 			return // what it has used so far says nothing of now
 		}
 		from = t.Began
 	}
 	if seconds := now.Sub(from).Seconds(); seconds > 0 {
 		// What a process has used is lost if it ends and is no child of the trial. Then the sum is less than before.
-		of.add(sweeps.UsageCPU, max(0, (u.cpu-before.cpu).Seconds()/seconds), seconds)
-		of.add(sweeps.UsageDisk, max(0, float64(u.disk-before.disk)/mebi/seconds), seconds)
+		tu.add(sweeps.UsageCPU, max(0, (u.cpu-before.cpu).Seconds()/seconds), seconds)
+		tu.add(sweeps.UsageDisk, max(0, float64(u.disk-before.disk)/mebi/seconds), seconds)
 	}
 }
 
-// gpus adds what the trial's GPUs did, if the driver was asked since the last look.
-func (of *measured) gpus(t Trial) {
-	if !t.Read.After(of.read) || t.Read.Before(t.Began) {
+// addGPUUsage adds what the trial's GPUs did, if the driver was asked since the last look.
+func (tu *trialUsage) addGPUUsage(t Trial) {
+	if !t.Read.After(tu.gpuReadAt) || t.Read.Before(t.Began) {
 		return
 	}
-	of.read = t.Read
-	of.add(sweeps.UsageGPUs, t.GPUs, 1)
+	tu.gpuReadAt = t.Read
+	tu.add(sweeps.UsageGPUs, t.GPUs, 1)
 	now := t.GPU()
 	if now.Busy != nil {
-		of.add(sweeps.UsageGPU, *now.Busy, 1)
+		tu.add(sweeps.UsageGPU, *now.Busy, 1)
 	}
 	if now.Power != nil {
-		of.add(sweeps.UsagePower, *now.Power, 1)
+		tu.add(sweeps.UsagePower, *now.Power, 1)
 	}
 	if now.Memory != nil {
-		of.add(sweeps.UsageGPUMemory, *now.Memory/gibi, 1)
+		tu.add(sweeps.UsageGPUMemory, *now.Memory/gibi, 1)
 	}
 	if now.Size != nil {
-		of.add(sweeps.UsageGPUSize, *now.Size/gibi, 1)
+		tu.add(sweeps.UsageGPUSize, *now.Size/gibi, 1)
 	}
 }
 
-// due returns a point of each series if it is time for one.
-func (of *measured) due(now time.Time, t Trial) (points []sweeps.Point) {
+// takeDuePoints returns a point of each series if it is time for one.
+func (tu *trialUsage) takeDuePoints(now time.Time, t Trial) (points []sweeps.Point) {
 	age := now.Sub(t.Began)
-	if !of.since.IsZero() && now.Sub(of.since) < age/100 {
+	if !tu.lastPointAt.IsZero() && now.Sub(tu.lastPointAt) < age/100 {
 		return nil
 	}
-	of.since = now
+	tu.lastPointAt = now
 	for _, u := range sweeps.Usage {
-		if v := of.values[u.Name]; v != nil && v.weight > 0 {
-			points = append(points, sweeps.Point{Metric: u.Name, Step: int64(age.Seconds()), Value: v.sum / v.weight, Time: now, Anew: !v.begun && !of.late})
+		if v := tu.values[u.Name]; v != nil && v.weight > 0 {
+			points = append(points, sweeps.Point{Metric: u.Name, Step: int64(age.Seconds()), Value: v.sum / v.weight, Time: now, Anew: !v.hasPoint && !tu.isAdopted})
 			v.sum = 0
 			v.weight = 0
-			v.begun = true
+			v.hasPoint = true
 		}
 	}
 	return points

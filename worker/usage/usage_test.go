@@ -90,7 +90,7 @@ func TestMemoryOfAForkCountsOnce(t *testing.T) {
 
 // TestADayHasFewPoints: the older a trial is, the rarer its points are, and none of what was measured is lost.
 func TestADayHasFewPoints(t *testing.T) {
-	of := measured{values: map[string]*value{}}
+	of := trialUsage{values: map[string]*accumulator{}}
 	began := time.Now()
 	n, total, greatest := 0, 0.0, 0.0
 	for age := Every; age < 24*time.Hour; age += Every {
@@ -100,7 +100,7 @@ func TestADayHasFewPoints(t *testing.T) {
 		}
 		of.add(sweeps.UsageCPU, cores, Every.Seconds())
 		of.add(sweeps.UsageMemory, memory, 1)
-		for _, p := range of.due(began.Add(age), Trial{Began: began}) {
+		for _, p := range of.takeDuePoints(began.Add(age), Trial{Began: began}) {
 			if p.Metric == sweeps.UsageMemory {
 				greatest = max(greatest, p.Value)
 				continue
@@ -126,5 +126,5 @@ func BenchmarkLook(b *testing.B) {
 	for b.Loop() {
 		_, pause = m.Look(time.Now(), trials)
 	}
-	b.ReportMetric(100*(pause/share).Seconds()/Every.Seconds(), "%core")
+	b.ReportMetric(100*(pause/pauseFactor).Seconds()/Every.Seconds(), "%core")
 }

@@ -29,8 +29,8 @@ type artifacts struct {
 	mu  sync.Mutex
 }
 
-// version is the record of a version of an artifact.
-type version struct {
+// artifactVersion is the record of a version of an artifact.
+type artifactVersion struct {
 	Name        string    `json:"name"`
 	Number      int       `json:"version"`
 	Type        string    `json:"type"`
@@ -43,41 +43,41 @@ type version struct {
 	Complete    bool      `json:"complete"`            // all files have arrived
 }
 
-// folder returns the directory of the version's files.
-func (v *version) folder() string { return path.Join(v.Name, "v"+strconv.Itoa(v.Number)) }
+// dir returns the directory of the version's files.
+func (v *artifactVersion) dir() string { return path.Join(v.Name, "v"+strconv.Itoa(v.Number)) }
 
-// manifest returns the file with the client's list of the version's files. It is hidden, as users do not need it.
-func (v *version) manifest() string {
+// manifestPath returns the file with the client's list of the version's files. It is hidden, as users do not need it.
+func (v *artifactVersion) manifestPath() string {
 	return path.Join(v.Name, ".v"+strconv.Itoa(v.Number)+"-manifest.json")
 }
 
 // id returns the version's id, in the form of W&B's.
-func (v *version) id() string { return base64.StdEncoding.EncodeToString([]byte(v.folder())) }
+func (v *artifactVersion) id() string { return base64.StdEncoding.EncodeToString([]byte(v.dir())) }
 
 // addAliases adds the aliases of a query.
-func (v *version) addAliases(q query) {
-	for _, alias := range q.list("aliases") {
-		v.Aliases = append(v.Aliases, alias.text("alias"))
+func (v *artifactVersion) addAliases(q query) {
+	for _, alias := range q.objectList("aliases") {
+		v.Aliases = append(v.Aliases, alias.firstString("alias"))
 	}
 }
 
 // save writes the version's record.
-func (a *artifacts) save(v *version) error {
+func (a *artifacts) save(v *artifactVersion) error {
 	b, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		return err
 	}
-	return write(a.dir, v.folder()+".json", bytes.NewReader(append(b, '\n')))
+	return writeFileInDir(a.dir, v.dir()+".json", bytes.NewReader(append(b, '\n')))
 }
 
 // versions returns the versions of an artifact, in order.
-func (a *artifacts) versions(name string) (list []*version) {
+func (a *artifacts) versions(name string) (list []*artifactVersion) {
 	if !filepath.IsLocal(name) {
 		return nil
 	}
 	for {
 		b, err := os.ReadFile(filepath.Join(a.dir, name, fmt.Sprintf("v%d.json", len(list))))
-		v := &version{}
+		v := &artifactVersion{}
 		if err != nil || json.Unmarshal(b, v) != nil {
 			return list
 		}
@@ -86,9 +86,9 @@ func (a *artifacts) versions(name string) (list []*version) {
 }
 
 // byID returns the version with an id, or nil.
-func (a *artifacts) byID(id string) *version {
-	folder, _ := base64.StdEncoding.DecodeString(id) // what is no id names no version
-	name, number, _ := strings.Cut(string(folder), "/v")
+func (a *artifacts) byID(id string) *artifactVersion {
+	dir, _ := base64.StdEncoding.DecodeString(id) // what is no id names no version
+	name, number, _ := strings.Cut(string(dir), "/v")
 	list := a.versions(name)
 	if n, err := strconv.Atoi(number); err == nil && n >= 0 && n < len(list) {
 		return list[n]
@@ -97,7 +97,7 @@ func (a *artifacts) byID(id string) *version {
 }
 
 // byName returns the complete version with a name such as model, model:best or model:v3; nil if there is none.
-func (a *artifacts) byName(name string) *version {
+func (a *artifacts) byName(name string) *artifactVersion {
 	name, alias, _ := strings.Cut(path.Base(name), ":") // without the entity and the project
 	for _, v := range slices.Backward(a.versions(name)) {
 		if v.Complete && (alias == "" || alias == "latest" || alias == "v"+strconv.Itoa(v.Number) || slices.Contains(v.Aliases, alias)) {
@@ -107,8 +107,8 @@ func (a *artifacts) byName(name string) *version {
 	return nil
 }
 
-// await waits for a version that a script asks for right after it has logged it: the client logs in the background.
-func (a *artifacts) await(name string) {
+// waitForVersion waits for a version that a script asks for right after it has logged it: the client logs in the background.
+func (a *artifacts) waitForVersion(name string) {
 	for range 50 {
 		a.mu.Lock()
 		v := a.byName(name)
@@ -121,10 +121,10 @@ func (a *artifacts) await(name string) {
 }
 
 // create makes the next version of an artifact. If the latest version has the same content, that one is returned.
-func (a *artifacts) create(q query) (*version, error) {
-	v := &version{
-		Name: q.text("artifactCollectionName"), Type: q.text("artifactTypeName"), Description: q.text("description"),
-		Metadata: q.text("metadata"), Digest: q.text("digest"), Client: q.text("clientID"), Logged: time.Now().UTC(),
+func (a *artifacts) create(q query) (*artifactVersion, error) {
+	v := &artifactVersion{
+		Name: q.firstString("artifactCollectionName"), Type: q.firstString("artifactTypeName"), Description: q.firstString("description"),
+		Metadata: q.firstString("metadata"), Digest: q.firstString("digest"), Client: q.firstString("clientID"), Logged: time.Now().UTC(),
 	}
 	if v.Name != filepath.Base(v.Name) || !filepath.IsLocal(v.Name) {
 		return nil, fmt.Errorf("%q is not a valid artifact name", v.Name)
@@ -138,9 +138,9 @@ func (a *artifacts) create(q query) (*version, error) {
 	return v, a.save(v)
 }
 
-// inherit adds the files that a version has from an earlier one. The client does not send them again.
-func (a *artifacts) inherit(v *version) error {
-	b, err := os.ReadFile(filepath.Join(a.dir, filepath.FromSlash(v.manifest())))
+// copyInheritedFiles adds the files that a version has from an earlier one. The client does not send them again.
+func (a *artifacts) copyInheritedFiles(v *artifactVersion) error {
+	b, err := os.ReadFile(filepath.Join(a.dir, filepath.FromSlash(v.manifestPath())))
 	if err != nil {
 		return err
 	}
@@ -159,11 +159,11 @@ func (a *artifacts) inherit(v *version) error {
 		if entry.Ref != "" || !isInherited {
 			continue
 		}
-		f, err := os.OpenInRoot(a.dir, path.Join(from.folder(), name))
+		f, err := os.OpenInRoot(a.dir, path.Join(from.dir(), name))
 		if err != nil {
 			return err
 		}
-		err = write(a.dir, path.Join(v.folder(), name), f)
+		err = writeFileInDir(a.dir, path.Join(v.dir(), name), f)
 		if err = errors.Join(err, f.Close()); err != nil {
 			return err
 		}
@@ -171,30 +171,30 @@ func (a *artifacts) inherit(v *version) error {
 	return nil
 }
 
-// answer answers a query about artifacts. The answer has everything that the client may ask for, as its versions
+// answerQuery answers a query about artifacts. The answer has everything that the client may ask for, as its versions
 // ask for different things. It is nil if the query is about something else.
-func (a *artifacts) answer(name string, q query, project object, to func(parts ...string) string) (object, error) {
+func (a *artifacts) answerQuery(name string, q query, project object, urlOf func(parts ...string) string) (object, error) {
 	if name == "ArtifactMembershipByName" || name == "ArtifactByName" {
-		a.await(q.text("name"))
+		a.waitForVersion(q.firstString("name"))
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	view := func(v *version) object { return a.view(v, project, to) }
-	v := a.byID(q.text("artifactID", "artifactManifestID", "artifact_id", "artifactId", "id"))
-	manifest := func(v *version) object {
+	view := func(v *artifactVersion) object { return a.versionObject(v, project, urlOf) }
+	v := a.byID(q.firstString("artifactID", "artifactManifestID", "artifact_id", "artifactId", "id"))
+	manifest := func(v *artifactVersion) object {
 		return object{"artifactManifest": object{"id": v.id(), "file": object{
-			"id": v.id(), "uploadHeaders": []any{}, "uploadUrl": to("artifacts", v.manifest()),
+			"id": v.id(), "uploadHeaders": []any{}, "uploadUrl": urlOf("artifacts", v.manifestPath()),
 		}}}
 	}
 	switch {
 	case name == "CreateArtifact":
 		v, err := a.create(q)
 		if err != nil {
-			return nil, fmt.Errorf("keep the artifact %s: %w", q.text("artifactCollectionName"), err)
+			return nil, fmt.Errorf("keep the artifact %s: %w", q.firstString("artifactCollectionName"), err)
 		}
 		return object{"createArtifact": object{"artifact": view(v)}}, nil
 	case name == "CreateArtifactFiles":
-		return object{"createArtifactFiles": object{"files": a.uploads(q.list("artifactFiles"), to)}}, nil
+		return object{"createArtifactFiles": object{"files": a.uploadURLs(q.objectList("artifactFiles"), urlOf)}}, nil
 	case name == "ClientIDMapping":
 		return a.answerIDMapping(q), nil
 	case strings.HasPrefix(name, "ArtifactMembership"), strings.HasPrefix(name, "GetArtifactMembership"), name == "ArtifactType", name == "ArtifactByName":
@@ -207,17 +207,17 @@ func (a *artifacts) answer(name string, q query, project object, to func(parts .
 		return object{"updateArtifactManifest": manifest(v)}, nil
 	case name == "CommitArtifact":
 		v.Complete = true
-		return object{"commitArtifact": object{"artifact": view(v)}}, errors.Join(a.inherit(v), a.save(v))
+		return object{"commitArtifact": object{"artifact": view(v)}}, errors.Join(a.copyInheritedFiles(v), a.save(v))
 	case name == "UseArtifact":
 		return object{"useArtifact": object{"artifact": view(v)}}, nil
 	case name == "LinkArtifact":
-		linked := object{"versionIndex": v.Number, "artifactMembership": member(view(v))}
+		linked := object{"versionIndex": v.Number, "artifactMembership": membershipObject(view(v))}
 		return object{"linkArtifact": linked, "result": linked}, nil
 	case name == "AddAliases":
 		v.addAliases(q)
 		return object{"result": object{"success": true}}, a.save(v)
 	case name == "UpdateArtifact":
-		v.Description, v.Metadata = cmp.Or(q.text("description"), v.Description), cmp.Or(q.text("metadata"), v.Metadata)
+		v.Description, v.Metadata = cmp.Or(q.firstString("description"), v.Description), cmp.Or(q.firstString("metadata"), v.Metadata)
 		updated := object{"artifact": view(v)}
 		return object{"updateArtifact": updated, "result": updated}, a.save(v)
 	case strings.HasPrefix(name, "Artifact"), name == "FetchArtifactManifest":
@@ -231,7 +231,7 @@ func (a *artifacts) answerIDMapping(q query) object {
 	found, _ := filepath.Glob(filepath.Join(a.dir, "*", "v*.json")) // the pattern is a good one
 	for _, file := range found {
 		for _, v := range a.versions(filepath.Base(filepath.Dir(file))) {
-			if v.Client == q.text("clientID") {
+			if v.Client == q.firstString("clientID") {
 				return object{"clientIDMapping": object{"serverID": v.id()}}
 			}
 		}
@@ -240,29 +240,29 @@ func (a *artifacts) answerIDMapping(q query) object {
 }
 
 // answerByName answers a query that identifies a version by its name and alias.
-func (a *artifacts) answerByName(q query, project object, view func(*version) object) object {
-	wanted := q.text("name")
-	if collection := q.text("collection"); collection != "" {
-		wanted = collection + ":" + q.text("alias")
+func (a *artifacts) answerByName(q query, project object, view func(*artifactVersion) object) object {
+	wanted := q.firstString("name")
+	if collection := q.firstString("collection"); collection != "" {
+		wanted = collection + ":" + q.firstString("alias")
 	}
 	result := object{"artifact": nil, "artifactCollectionMembership": nil, "artifactCollection": nil}
 	maps.Copy(result, project)
 	v := a.byName(wanted)
 	if v != nil {
-		result["artifact"], result["artifactCollectionMembership"] = view(v), member(view(v))
-		result["artifactCollection"] = object{"__typename": "ArtifactSequence", "name": v.Name, "artifactMembership": member(view(v))}
+		result["artifact"], result["artifactCollectionMembership"] = view(v), membershipObject(view(v))
+		result["artifactCollection"] = object{"__typename": "ArtifactSequence", "name": v.Name, "artifactMembership": membershipObject(view(v))}
 	}
 	return object{"project": result}
 }
 
-// uploads says where the client may send files of versions.
-func (a *artifacts) uploads(files []query, to func(parts ...string) string) object {
+// uploadURLs says where the client may send files of versions.
+func (a *artifacts) uploadURLs(files []query, urlOf func(parts ...string) string) object {
 	edges := []any{}
 	for _, f := range files {
-		if v := a.byID(f.text("artifactID")); v != nil {
-			file := path.Join(v.folder(), f.text("name"))
+		if v := a.byID(f.firstString("artifactID")); v != nil {
+			file := path.Join(v.dir(), f.firstString("name"))
 			edges = append(edges, object{"node": object{
-				"name": f.text("name"), "storagePath": file, "uploadUrl": to("artifacts", file), "uploadHeaders": []any{},
+				"name": f.firstString("name"), "storagePath": file, "uploadUrl": urlOf("artifacts", file), "uploadHeaders": []any{},
 				"artifact": object{"id": v.id()},
 			}})
 		}
@@ -270,21 +270,21 @@ func (a *artifacts) uploads(files []query, to func(parts ...string) string) obje
 	return object{"edges": edges}
 }
 
-// view returns a version as the client knows it.
-func (a *artifacts) view(v *version, project object, to func(parts ...string) string) object {
+// versionObject returns a version as the client knows it.
+func (a *artifacts) versionObject(v *artifactVersion, project object, urlOf func(parts ...string) string) object {
 	edges, size := []any{}, int64(0)
-	folder := filepath.Join(a.dir, filepath.FromSlash(v.folder()))
-	_ = filepath.WalkDir(folder, func(file string, d fs.DirEntry, err error) error { // a version may have no files
+	dir := filepath.Join(a.dir, filepath.FromSlash(v.dir()))
+	_ = filepath.WalkDir(dir, func(file string, d fs.DirEntry, err error) error { // a version may have no files
 		if err != nil || d.IsDir() {
 			return err
 		}
 		if info, err := d.Info(); err == nil {
 			size += info.Size()
 		}
-		name, err := filepath.Rel(folder, file)
+		name, err := filepath.Rel(dir, file)
 		name = filepath.ToSlash(name)
 		edges = append(edges, object{"node": object{
-			"__typename": "File", "id": v.id(), "name": name, "directUrl": to("artifacts", v.folder(), name),
+			"__typename": "File", "id": v.id(), "name": name, "directUrl": urlOf("artifacts", v.dir(), name),
 		}})
 		return err
 	})
@@ -307,23 +307,23 @@ func (a *artifacts) view(v *version, project object, to func(parts ...string) st
 		"artifactSequence": collection, "aliases": aliases, "tags": []any{}, "description": v.Description, "metadata": v.Metadata,
 		"digest": v.Digest, "size": size, "fileCount": len(edges), "createdAt": logged, "updatedAt": logged, "commitHash": "",
 		"historyStep": nil, "createdBy": nil, "ttlDurationSeconds": -2, "ttlIsInherited": false, "files": files, "filesByManifestEntries": files,
-		"currentManifest": object{"id": v.id(), "file": object{"id": v.id(), "directUrl": to("artifacts", v.manifest())}},
+		"currentManifest": object{"id": v.id(), "file": object{"id": v.id(), "directUrl": urlOf("artifacts", v.manifestPath())}},
 	}
 }
 
-// member returns a version as a member of its collection.
-func member(artifact object) object {
+// membershipObject returns a version as a member of its collection.
+func membershipObject(artifact object) object {
 	return object{
 		"__typename": "ArtifactCollectionMembership", "id": artifact["id"], "versionIndex": artifact["versionIndex"], "createdAt": artifact["createdAt"],
 		"aliases": artifact["aliases"], "artifactCollection": artifact["artifactSequence"], "artifact": artifact, "files": artifact["files"],
 	}
 }
 
-// serve sends a file of an artifact to the client, or receives it.
-func (a *artifacts) serve(w http.ResponseWriter, r *http.Request) {
+// serveFile sends a file of an artifact to the client, or receives it.
+func (a *artifacts) serveFile(w http.ResponseWriter, r *http.Request) {
 	file := r.PathValue("file")
 	if r.Method == http.MethodPut {
-		if err := write(a.dir, file, r.Body); err != nil {
+		if err := writeFileInDir(a.dir, file, r.Body); err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		}
 		return
@@ -337,8 +337,8 @@ func (a *artifacts) serve(w http.ResponseWriter, r *http.Request) {
 	http.ServeContent(w, r, "", time.Time{}, f)
 }
 
-// write makes a file below dir, and the directories above the file. Its name comes from the script, and cannot leave dir.
-func write(dir, file string, content io.Reader) error {
+// writeFileInDir makes a file below dir, and the directories above the file. Its name comes from the script, and cannot leave dir.
+func writeFileInDir(dir, file string, content io.Reader) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}

@@ -12,15 +12,15 @@ import (
 // markKey is the entry of a run's configuration that identifies its attempt. The underscore hides it from scripts that iterate over wandb.config.
 const markKey = "_swath"
 
-// mark identifies an attempt, and whether its client reports to the server. It may reach the user's account, so it hides the key.
-func mark(key string, served bool) string {
+// attemptMark identifies an attempt, and whether its client reports to the server. It may reach the user's account, so it hides the key.
+func attemptMark(key string, served bool) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, key, served)))
 }
 
 // Config returns the file from which a trial's client reads its parameters and its mark. Call it after [Server.Environ], which
 // decides where the client reports.
 func (s *Server) Config(key string, params sweeps.Params) []byte {
-	marked := sweeps.Params{markKey: mark(key, s.find(key) != nil)}
+	marked := sweeps.Params{markKey: attemptMark(key, s.findTrial(key) != nil)}
 	maps.Copy(marked, params)
 	return encodeConfig(marked)
 }
@@ -51,7 +51,7 @@ func appendYAML(b []byte, v any) []byte {
 	b = b[:from]
 	quoted := false
 	escaped := false
-	point := false
+	hasDecimalPoint := false
 	last := rune(0)
 	for _, r := range text {
 		switch {
@@ -59,7 +59,7 @@ func appendYAML(b []byte, v any) []byte {
 			b = fmt.Appendf(b, `\U%08x`, r)
 		case quoted && r > '~':
 			b = fmt.Appendf(b, `\u%04x`, r)
-		case !quoted && r == 'e' && last >= '0' && last <= '9' && !point:
+		case !quoted && r == 'e' && last >= '0' && last <= '9' && !hasDecimalPoint:
 			b = append(b, ".0e"...)
 		default:
 			b = append(b, byte(r))
@@ -73,7 +73,7 @@ func appendYAML(b []byte, v any) []byte {
 			quoted = !quoted
 		}
 		if !quoted {
-			point = r == '.' || (point && r != ',')
+			hasDecimalPoint = r == '.' || (hasDecimalPoint && r != ',')
 		}
 		last = r
 	}

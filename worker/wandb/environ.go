@@ -23,8 +23,8 @@ type Trial struct {
 	Earlier func() string
 }
 
-// destination are the variables by which a user says where the client reports.
-var destination = []string{"WANDB_BASE_URL", "WANDB_API_KEY", "WANDB_IDENTITY_TOKEN_FILE", "WANDB_MODE"}
+// destinationVars are the variables by which a user says where the client reports.
+var destinationVars = []string{"WANDB_BASE_URL", "WANDB_API_KEY", "WANDB_IDENTITY_TOKEN_FILE", "WANDB_MODE"}
 
 // dummyKey has the form of an API key: the client requires one, and our server ignores it.
 const dummyKey = "0000000000000000000000000000000000000000"
@@ -36,24 +36,24 @@ const dummyKey = "0000000000000000000000000000000000000000"
 func (s *Server) Environ(t Trial, added []string) ([]string, error) {
 	env := make([]string, 0, 12)
 	set := func(name, value string) {
-		if _, taken := lookup(name, added); !taken {
+		if _, taken := lookupEnv(name, added); !taken {
 			env = append(env, name+"="+value)
 		}
 	}
 	set("WANDB_SWEEP_PARAM_PATH", t.Config)
-	set("WANDB_X_TRANSACTION_LOG_FLUSH_INTERVAL", "0.5") // seconds; less than the transmit interval, see stepsOf
-	if dir, taken := lookup("WANDB_DIR", added); taken {
+	set("WANDB_X_TRANSACTION_LOG_FLUSH_INTERVAL", "0.5") // seconds; less than the transmit interval, see readStepAxes
+	if dir, taken := lookupEnv("WANDB_DIR", added); taken {
 		s.userDirs.Store(t.Key, dir)
 	}
-	for _, name := range destination {
-		if _, taken := lookup(name, added); taken {
+	for _, name := range destinationVars {
+		if _, taken := lookupEnv(name, added); taken {
 			return env, nil
 		}
 	}
-	if s.accounts.loggedIn(added) {
+	if s.logins.isLoggedIn(added) {
 		return env, nil
 	}
-	url, err := s.open(t)
+	url, err := s.registerTrial(t)
 	if err != nil {
 		return env, err
 	}
@@ -67,7 +67,7 @@ func (s *Server) Environ(t Trial, added []string) ([]string, error) {
 	set("WANDB_SILENT", "true")
 	set("WANDB_X_DISABLE_STATS", "true")
 	set("WANDB_X_FILE_STREAM_TRANSMIT_INTERVAL", "1") // seconds
-	return append(env, bypassProxy(added)...), nil
+	return append(env, noProxyEnv(added)...), nil
 }
 
 // UserDir returns the WANDB_DIR that the user has set for a trial, if any.
@@ -79,61 +79,61 @@ func (s *Server) UserDir(key string) string {
 	return os.Getenv("WANDB_DIR") // an earlier agent may have started the trial
 }
 
-// account matches the entry of a server of W&B in a netrc file. The client also notes logins at our own server there, which is 127.0.0.1.
-var account = lazyregexp.New(`\bmachine\s+\S*(?:wandb|coreweave)`)
+// netrcAccountPattern matches the entry of a server of W&B in a netrc file. The client also notes logins at our own server there, which is 127.0.0.1.
+var netrcAccountPattern = lazyregexp.New(`\bmachine\s+\S*(?:wandb|coreweave)`)
 
-// accounts knows who has logged in with `wandb login`. The answer is cached for a second, so that short trials
+// loginCache knows who has logged in with `wandb login`. The answer is cached for a second, so that short trials
 // do not each read the files. The zero value is ready for use.
-type accounts struct {
-	mu    sync.Mutex
-	asked time.Time
-	files [2]string // the files that were read
-	known bool
+type loginCache struct {
+	mu         sync.Mutex
+	checkedAt  time.Time
+	files      [2]string // the files that were read
+	hasAccount bool
 }
 
-// loggedIn reports whether the client has a key of an account. The runs of such a user go to the account:
+// isLoggedIn reports whether the client has a key of an account. The runs of such a user go to the account:
 // somebody may look at them there.
-func (a *accounts) loggedIn(added []string) bool {
+func (a *loginCache) isLoggedIn(added []string) bool {
 	var files [2]string
-	if file, set := lookup("NETRC", added); set {
+	if file, set := lookupEnv("NETRC", added); set {
 		files[0] = file
-	} else if home, _ := lookup("HOME", added); home != "" {
+	} else if home, _ := lookupEnv("HOME", added); home != "" {
 		files = [2]string{filepath.Join(home, ".netrc"), filepath.Join(home, "_netrc")}
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if files == a.files && time.Since(a.asked) < time.Second {
-		return a.known
+	if files == a.files && time.Since(a.checkedAt) < time.Second {
+		return a.hasAccount
 	}
-	a.asked, a.files = time.Now(), files
-	a.known = slices.ContainsFunc(files[:], func(file string) bool {
+	a.checkedAt, a.files = time.Now(), files
+	a.hasAccount = slices.ContainsFunc(files[:], func(file string) bool {
 		b, err := os.ReadFile(file)
-		return err == nil && account().Match(b)
+		return err == nil && netrcAccountPattern().Match(b)
 	})
-	return a.known
+	return a.hasAccount
 }
 
-// bypassProxy keeps the client from asking a proxy for the server, where the environment names one.
-func bypassProxy(added []string) []string {
+// noProxyEnv keeps the client from asking a proxy for the server, where the environment names one.
+func noProxyEnv(added []string) []string {
 	for _, proxy := range []string{"http_proxy", "HTTP_PROXY", "all_proxy", "ALL_PROXY"} {
-		if v, _ := lookup(proxy, added); v == "" {
+		if v, _ := lookupEnv(proxy, added); v == "" {
 			continue
 		}
-		except, _ := lookup("no_proxy", added)
+		except, _ := lookupEnv("no_proxy", added)
 		if except == "" {
-			except, _ = lookup("NO_PROXY", added)
+			except, _ = lookupEnv("NO_PROXY", added)
 		}
 		if except != "" {
 			except += ","
 		}
-		except += host
+		except += loopbackHost
 		return []string{"no_proxy=" + except, "NO_PROXY=" + except}
 	}
 	return nil
 }
 
-// lookup returns a variable of the trial's environment: one that was added, or the worker's.
-func lookup(name string, added []string) (value string, ok bool) {
+// lookupEnv returns a variable of the trial's environment: one that was added, or the worker's.
+func lookupEnv(name string, added []string) (value string, ok bool) {
 	for _, kv := range added {
 		if n := len(name); len(kv) > n && kv[n] == '=' && kv[:n] == name {
 			value, ok = kv[n+1:], true // the last counts

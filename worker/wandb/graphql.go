@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// operation matches the name of a query, and probe the types that old clients ask the server's schema for.
+// operationPattern matches the name of a query, and probe the types that old clients ask the server's schema for.
 var (
-	operation = regexp.MustCompile(`\b(?:query|mutation)\s+(\w+)`)
-	probe     = regexp.MustCompile(`(?:(\w+)\s*:\s*)?__type\b`)
+	operationPattern = regexp.MustCompile(`\b(?:query|mutation)\s+(\w+)`)
+	typeProbePattern = regexp.MustCompile(`(?:(\w+)\s*:\s*)?__type\b`)
 )
 
 type object = map[string]any
@@ -19,8 +19,8 @@ type object = map[string]any
 // query has the variables of a query.
 type query map[string]any
 
-// text returns the first of the variables that is a text and not empty.
-func (q query) text(variables ...string) string {
+// firstString returns the first of the variables that is a text and not empty.
+func (q query) firstString(variables ...string) string {
 	for _, name := range variables {
 		if s, ok := q[name].(string); ok && s != "" {
 			return s
@@ -29,8 +29,8 @@ func (q query) text(variables ...string) string {
 	return ""
 }
 
-// list returns a variable that is a list of objects.
-func (q query) list(variable string) (list []query) {
+// objectList returns a variable that is a list of objects.
+func (q query) objectList(variable string) (list []query) {
 	all, _ := q[variable].([]any)
 	for _, o := range all {
 		if o, ok := o.(object); ok {
@@ -47,12 +47,12 @@ func (s *Server) answerQuery(w http.ResponseWriter, r *http.Request) {
 		Query     string `json:"query"`
 		Variables query  `json:"variables"`
 	}
-	t := s.find(r.PathValue("trial"))
-	if !decode(w, r, t, &q) {
+	t := s.findTrial(r.PathValue("trial"))
+	if !decodeRequest(w, r, t, &q) {
 		return
 	}
 	name := ""
-	if m := operation.FindStringSubmatch(q.Query); m != nil {
+	if m := operationPattern.FindStringSubmatch(q.Query); m != nil {
 		name = m[1]
 	} else if strings.Contains(q.Query, "viewer") { // old clients check their key so
 		name = "Viewer"
@@ -60,13 +60,13 @@ func (s *Server) answerQuery(w http.ResponseWriter, r *http.Request) {
 	if input, ok := q.Variables["input"].(object); ok {
 		q.Variables = input
 	}
-	text := func(variable, otherwise string) string { return cmp.Or(q.Variables.text(variable), otherwise) }
-	to := func(parts ...string) string {
+	text := func(variable, otherwise string) string { return cmp.Or(q.Variables.firstString(variable), otherwise) }
+	urlOf := func(parts ...string) string {
 		u := url.URL{Scheme: "http", Host: r.Host, Path: "/" + r.PathValue("trial") + "/" + strings.Join(parts, "/")}
 		return u.String()
 	}
-	entity := object{"id": "swath", "name": cmp.Or(q.Variables.text("entity", "entityName"), "swath")}
-	project := object{"id": "swath", "internalId": "swath", "name": cmp.Or(q.Variables.text("project", "projectName"), "swath"), "entity": entity}
+	entity := object{"id": "swath", "name": cmp.Or(q.Variables.firstString("entity", "entityName"), "swath")}
+	project := object{"id": "swath", "internalId": "swath", "name": cmp.Or(q.Variables.firstString("project", "projectName"), "swath"), "entity": entity}
 	var data object
 	switch name {
 	case "Viewer", "GetDefaultEntity":
@@ -82,15 +82,15 @@ func (s *Server) answerQuery(w http.ResponseWriter, r *http.Request) {
 	case "ServerFeaturesQuery":
 		data = object{"serverInfo": object{"features": []any{}}}
 	case "RunResumeStatus":
-		data = object{"model": object{"id": "swath", "name": project["name"], "entity": entity, "bucket": t.resumed(text("name", "run"))}}
-	case "RunStoppedStatus": // the answers of takeStream say whether the run should stop
+		data = object{"model": object{"id": "swath", "name": project["name"], "entity": entity, "bucket": t.resumeStatus(text("name", "run"))}}
+	case "RunStoppedStatus": // the answers of handleFileStream say whether the run should stop
 		data = object{"project": object{"run": object{"stopped": false}}}
 	case "CreateRunFiles":
 		files := []any{}
 		names, _ := q.Variables["files"].([]any)
 		for _, n := range names {
 			if n, ok := n.(string); ok {
-				files = append(files, object{"name": n, "uploadUrl": to("upload", text("run", "run"), n)})
+				files = append(files, object{"name": n, "uploadUrl": urlOf("upload", text("run", "run"), n)})
 			}
 		}
 		data = object{"createRunFiles": object{"runID": text("run", "run"), "uploadHeaders": []any{}, "files": files}}
@@ -99,25 +99,25 @@ func (s *Server) answerQuery(w http.ResponseWriter, r *http.Request) {
 	case "CreateAgent":
 		data = object{"createAgent": object{"agent": object{"id": "swath"}}}
 	case "Heartbeat":
-		commands := s.commandsFor(r.PathValue("trial"), text("runState", "{}"))
+		commands := s.agentCommands(r.PathValue("trial"), text("runState", "{}"))
 		data = object{"agentHeartbeat": object{"agent": object{"id": "swath"}, "commands": commands}}
 	default:
 		switch {
 		case t != nil && (name == "Run" || name == "RunFiles"):
-			data = t.answerSaved(q.Variables, project, to)
+			data = t.answerRestoreQuery(q.Variables, project, urlOf)
 		case t != nil:
 			var err error
-			if data, err = t.artifacts.answer(name, q.Variables, project, to); err != nil {
-				answer(w, refusal(err.Error()))
+			if data, err = t.artifacts.answerQuery(name, q.Variables, project, urlOf); err != nil {
+				writeJSON(w, errorResponse(err.Error()))
 				return
 			}
 		}
 		if data != nil {
 			break
 		}
-		types := probe.FindAllStringSubmatch(q.Query, -1)
+		types := typeProbePattern.FindAllStringSubmatch(q.Query, -1)
 		if types == nil {
-			answer(w, refusal("swath does not support "+name))
+			writeJSON(w, errorResponse("swath does not support "+name))
 			return
 		}
 		data = object{}
@@ -125,9 +125,9 @@ func (s *Server) answerQuery(w http.ResponseWriter, r *http.Request) {
 			data[cmp.Or(t[1], "__type")] = object{"name": "", "fields": []any{}, "inputFields": []any{}}
 		}
 	}
-	answer(w, object{"data": data})
+	writeJSON(w, object{"data": data})
 }
 
-func refusal(message string) object {
+func errorResponse(message string) object {
 	return object{"data": nil, "errors": []any{object{"message": message}}}
 }

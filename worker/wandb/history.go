@@ -17,34 +17,34 @@ import (
 
 // trial is a trial whose clients may report.
 type trial struct {
-	mu      sync.Mutex
-	report  string        // the file; empty when the trial has ended
-	dir     string        // has the client's directory
-	earlier func() string // returns the artifacts of the trial's earlier attempts; may be nil
-	params  sweeps.Params
-	given   bool // W&B's agent has received the parameters; see agent.go
-	stopped bool // the trial should end
-	runs    map[string]*run
+	mu                 sync.Mutex
+	report             string        // the file; empty when the trial has ended
+	dir                string        // has the client's directory
+	earlierArtifactDir func() string // returns the artifacts of the trial's earlier attempts; may be nil
+	params             sweeps.Params
+	paramsSent         bool // W&B's agent has received the parameters; see agent.go
+	stopped            bool // the trial should end
+	runs               map[string]*run
 
 	artifacts artifacts
 }
 
 // run is how much of a run was received.
 type run struct {
-	next    int64             // the number of the next line of its history
-	step    json.RawMessage   // of the last line; nil before the first
-	steps   steps             // nil before the first line
-	logged  map[string]bool   // the metrics that occur in the history
-	summary map[string]string // the other metrics of its summary, as they were written last
-	// latest is a summary that was not processed yet. The client may send a summary before the
+	nextLine       int64             // the number of the next line of its history
+	step           json.RawMessage   // of the last line; nil before the first
+	steps          stepAxes          // nil before the first line
+	historyMetrics map[string]bool   // the metrics that occur in the history
+	summary        map[string]string // the other metrics of its summary, as they were written last
+	// pendingSummary is a summary that was not processed yet. The client may send a summary before the
 	// history of the same step, which then comes with the next request.
-	latest string
+	pendingSummary string
 }
 
-// take writes the metrics that a client sent to the report, and reports whether the run should end.
+// reportStreamedMetrics writes the metrics that a client sent to the report, and reports whether the run should end.
 // complete says that the client sends nothing more for the run.
-func (t *trial) take(id string, files map[string]json.RawMessage, complete bool) (stopped bool, err error) {
-	history, err := linesOf(files["wandb-history.jsonl"])
+func (t *trial) reportStreamedMetrics(id string, files map[string]json.RawMessage, complete bool) (stopped bool, err error) {
+	history, err := parseFileChunk(files["wandb-history.jsonl"])
 	if err != nil {
 		return false, err
 	}
@@ -55,40 +55,40 @@ func (t *trial) take(id string, files map[string]json.RawMessage, complete bool)
 	}
 	r := t.runs[id]
 	if r == nil {
-		r = &run{logged: map[string]bool{}, summary: map[string]string{}}
+		r = &run{historyMetrics: map[string]bool{}, summary: map[string]string{}}
 		t.runs[id] = r
 	}
 	if r.steps == nil && len(history.Content) > 0 {
 		t.mu.Unlock() // the trial may be stopped meanwhile
-		steps := stepsOf(t.dir, id)
+		steps := readStepAxes(t.dir, id)
 		t.mu.Lock()
 		r.steps = steps
 		if t.report == "" {
 			return true, nil
 		}
 	}
-	summary, err := linesOf(files["wandb-summary.json"])
+	summary, err := parseFileChunk(files["wandb-summary.json"])
 	if err != nil {
 		return false, err
 	}
 	var out []byte
 	for i, line := range history.Content {
-		if history.Offset+int64(i) >= r.next {
-			out = append(out, r.historyLine(line)...)
+		if history.Offset+int64(i) >= r.nextLine {
+			out = append(out, r.convertHistoryLine(line)...)
 		}
 	}
-	out = append(out, r.summaryLine()...)
+	out = append(out, r.flushSummary()...)
 	if n := len(summary.Content); n > 0 {
-		r.latest = summary.Content[n-1]
+		r.pendingSummary = summary.Content[n-1]
 	}
 	if complete {
-		out = append(out, r.summaryLine()...)
+		out = append(out, r.flushSummary()...)
 	}
-	if err := appendTo(t.report, out); err != nil {
+	if err := appendToFile(t.report, out); err != nil {
 		clear(r.summary) // the client sends it again
 		return false, err
 	}
-	r.next = max(r.next, history.Offset+int64(len(history.Content)))
+	r.nextLine = max(r.nextLine, history.Offset+int64(len(history.Content)))
 	return t.stopped, nil
 }
 
@@ -98,28 +98,28 @@ func (t *trial) close() (reported bool, err error) {
 	defer t.mu.Unlock()
 	var out []byte
 	for _, r := range t.runs {
-		out = append(out, r.summaryLine()...)
+		out = append(out, r.flushSummary()...)
 	}
 	file := t.report
 	t.report = ""
-	return len(t.runs) > 0, appendTo(file, out)
+	return len(t.runs) > 0, appendToFile(file, out)
 }
 
-// lines are a piece of one of a run's files.
-type lines struct {
+// fileChunk are a piece of one of a run's files.
+type fileChunk struct {
 	Offset  int64    `json:"offset"` // the number of the first line
 	Content []string `json:"content"`
 }
 
-func linesOf(raw json.RawMessage) (l lines, err error) {
+func parseFileChunk(raw json.RawMessage) (l fileChunk, err error) {
 	if raw != nil {
 		err = json.Unmarshal(raw, &l)
 	}
 	return l, err
 }
 
-// appendTo appends whole lines to a report file, in one call: the script may write there, too.
-func appendTo(file string, lines []byte) error {
+// appendToFile appends whole lines to a report file, in one call: the script may write there, too.
+func appendToFile(file string, lines []byte) error {
 	if len(lines) == 0 {
 		return nil
 	}
@@ -131,9 +131,9 @@ func appendTo(file string, lines []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// historyLine converts a line of the history to a line of the report. A line that is no JSON object
+// convertHistoryLine converts a line of the history to a line of the report. A line that is no JSON object
 // stays as it is: the reader of the report warns of it.
-func (r *run) historyLine(line string) []byte {
+func (r *run) convertHistoryLine(line string) []byte {
 	fields, err := protocol.DecodeObject([]byte(line))
 	if err != nil {
 		return append(bytes.ReplaceAll([]byte(line), []byte("\n"), []byte(" ")), '\n')
@@ -142,31 +142,31 @@ func (r *run) historyLine(line string) []byte {
 		r.step = step
 	}
 	metrics := map[string]string{}
-	flatten(metrics, "", fields)
+	flattenMetrics(metrics, "", fields)
 	for name := range metrics {
-		r.logged[name] = true
+		r.historyMetrics[name] = true
 	}
-	return r.render(metrics, fields["_timestamp"])
+	return r.formatReportLines(metrics, fields["_timestamp"])
 }
 
-// summaryLine returns the metrics of the latest summary that are not in the history, if they have
+// flushSummary returns the metrics of the latest summary that are not in the history, if they have
 // changed. The summary may also hold a metric's minimum, for example, as a part of the metric.
-func (r *run) summaryLine() []byte {
-	fields, err := protocol.DecodeObject([]byte(r.latest))
-	r.latest = ""
+func (r *run) flushSummary() []byte {
+	fields, err := protocol.DecodeObject([]byte(r.pendingSummary))
+	r.pendingSummary = ""
 	if err != nil {
 		return nil // there is none
 	}
 	metrics := map[string]string{}
-	flatten(metrics, "", fields)
-	return r.render(r.unlogged(metrics), fields["_timestamp"])
+	flattenMetrics(metrics, "", fields)
+	return r.formatReportLines(r.newSummaryMetrics(metrics), fields["_timestamp"])
 }
 
-// unlogged removes a summary's metrics that are in the history or have not changed.
-func (r *run) unlogged(metrics map[string]string) map[string]string {
+// newSummaryMetrics removes a summary's metrics that are in the history or have not changed.
+func (r *run) newSummaryMetrics(metrics map[string]string) map[string]string {
 	maps.DeleteFunc(metrics, func(name, value string) bool {
 		for whole := name; ; {
-			if r.logged[whole] {
+			if r.historyMetrics[whole] {
 				return true
 			}
 			dot := strings.LastIndexByte(whole, '.')
@@ -180,15 +180,15 @@ func (r *run) unlogged(metrics map[string]string) map[string]string {
 	return metrics
 }
 
-// render returns a line of the report, or several if the metrics have different steps; none without metrics.
-func (r *run) render(metrics map[string]string, time json.RawMessage) []byte {
+// formatReportLines returns a line of the report, or several if the metrics have different steps; none without metrics.
+func (r *run) formatReportLines(metrics map[string]string, time json.RawMessage) []byte {
 	if len(metrics) == 0 {
 		return nil
 	}
 	names := slices.Sorted(maps.Keys(metrics))
 	at := map[string]string{}
 	for _, name := range names {
-		at[name] = r.steps.of(name, metrics, string(r.step))
+		at[name] = r.steps.stepOf(name, metrics, string(r.step))
 	}
 	var b []byte
 	for len(names) > 0 {
@@ -219,10 +219,10 @@ func (r *run) render(metrics map[string]string, time json.RawMessage) []byte {
 	return b
 }
 
-// flatten adds the fields that are numbers to the metrics, with their text as it is. Numbers in an
+// flattenMetrics adds the fields that are numbers to the metrics, with their text as it is. Numbers in an
 // object get the object's name as a prefix. Names with an underscore in front are the client's own. An
 // object with a _type is an image or a table, and no metric.
-func flatten(metrics map[string]string, prefix string, fields map[string]json.RawMessage) {
+func flattenMetrics(metrics map[string]string, prefix string, fields map[string]json.RawMessage) {
 	if fields["_type"] != nil {
 		return
 	}
@@ -233,7 +233,7 @@ func flatten(metrics map[string]string, prefix string, fields map[string]json.Ra
 		switch c := raw[0]; {
 		case c == '{':
 			if inner, err := protocol.DecodeObject(raw); err == nil {
-				flatten(metrics, prefix+name+".", inner)
+				flattenMetrics(metrics, prefix+name+".", inner)
 			}
 		case c == '-', c >= '0' && c <= '9', slices.Contains(nonFinite, string(raw)):
 			metrics[prefix+name] = string(raw)

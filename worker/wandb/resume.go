@@ -12,11 +12,11 @@ import (
 	"swath/trainer/protocol"
 )
 
-// resumed returns the run that the client resumes, as W&B's server would describe it; nil for none. The
+// resumeStatus returns the run that the client resumes, as W&B's server would describe it; nil for none. The
 // client asks for it if the script calls wandb.init with resume="allow". In a sweep, the client ignores the id that the
 // script gives to the run. So the runs of a trial count as one, as with W&B's agent: the next run continues after the
 // last step of the trial, or of the trial's earlier attempts on this machine.
-func (t *trial) resumed(run string) any {
+func (t *trial) resumeStatus(run string) any {
 	if t == nil {
 		return nil
 	}
@@ -30,10 +30,10 @@ func (t *trial) resumed(run string) any {
 		}
 	}
 	if last < 0 {
-		last = lastReported(t.report)
+		last = lastReportedStep(t.report)
 	}
-	if last < 0 && t.earlier != nil {
-		last = lastLogged(t.earlier())
+	if last < 0 && t.earlierArtifactDir != nil {
+		last = lastLoggedStep(t.earlierArtifactDir())
 	}
 	if last < 0 {
 		return nil
@@ -45,9 +45,9 @@ func (t *trial) resumed(run string) any {
 	}
 }
 
-// lastReported returns the highest step of a report file, or -1. An attempt that resumes from a checkpoint begins with
+// lastReportedStep returns the highest step of a report file, or -1. An attempt that resumes from a checkpoint begins with
 // the report up to there.
-func lastReported(file string) int64 {
+func lastReportedStep(file string) int64 {
 	last := int64(-1)
 	f, err := os.Open(file)
 	if err != nil {
@@ -65,15 +65,15 @@ func lastReported(file string) int64 {
 	return last
 }
 
-// lastLogged returns the last step in the client's own files of runs below dir, or -1.
-func lastLogged(dir string) int64 {
+// lastLoggedStep returns the last step in the client's own files of runs below dir, or -1.
+func lastLoggedStep(dir string) int64 {
 	last := int64(-1)
 	if dir == "" {
 		return last
 	}
 	files, _ := filepath.Glob(filepath.Join(dir, "wandb", "run-*", "run-*.wandb")) // the pattern is a good one
 	for _, file := range files {
-		_ = readFile(file, func(r wandbfile.Record) error { // up to the first damaged record
+		_ = forEachRecord(file, func(r wandbfile.Record) error { // up to the first damaged record
 			for _, it := range r.Items {
 				var step int64
 				if r.Kind == wandbfile.History && slices.Equal(it.Path, []string{"_step"}) && json.Unmarshal(it.Value, &step) == nil {

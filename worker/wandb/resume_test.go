@@ -29,18 +29,18 @@ func TestRunIsResumed(t *testing.T) {
 	}
 
 	earlier := t.TempDir()
-	if _, err := s.open(Trial{Key: "s1-0-1", Dir: c.dir, Report: filepath.Join(t.TempDir(), "report"), Earlier: func() string { return earlier }}); err != nil {
+	if _, err := s.registerTrial(Trial{Key: "s1-0-1", Dir: c.dir, Report: filepath.Join(t.TempDir(), "report"), Earlier: func() string { return earlier }}); err != nil {
 		t.Fatal(err)
 	}
 	if got := c.start(); got != nil {
 		t.Errorf("another attempt's first run has %v steps", got)
 	}
-	folder := filepath.Join(earlier, "wandb", "run-1-a")
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+	runDir := filepath.Join(earlier, "wandb", "run-1-a")
+	if err := os.MkdirAll(runDir, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	log := logOf(recordOf(2, "_step", "0", "loss", "1"), recordOf(2, "_step", "3", "loss", "1"))
-	if err := os.WriteFile(filepath.Join(folder, "run-a.wandb"), log, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(runDir, "run-a.wandb"), log, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if got := c.start(); got != 4.0 {

@@ -30,36 +30,36 @@ func NeedsReading(path, key, dir string) (needs, known bool) {
 	if isOffline(path) && filepath.Dir(filepath.Dir(path)) == filepath.Join(dir, "wandb") {
 		return true, true // even without a mark, which the runs of wandb.agent lack
 	}
-	err := readFile(path, func(r wandbfile.Record) error {
+	err := forEachRecord(path, func(r wandbfile.Record) error {
 		if r.Kind != wandbfile.Run {
 			return nil
 		}
 		for _, it := range r.Items {
 			if it.Path[0] == markKey {
 				found := strings.Trim(string(it.Value), `"`)
-				needs = found == mark(key, false) || (isOffline(path) && found == mark(key, true))
+				needs = found == attemptMark(key, false) || (isOffline(path) && found == attemptMark(key, true))
 			}
 		}
-		return errEnough
+		return errStopReading
 	})
-	return needs, errors.Is(err, errEnough)
+	return needs, errors.Is(err, errStopReading)
 }
 
 // RunReader converts a growing run file to lines of a report.
 type RunReader struct {
-	run      run
-	summary  map[string]wandbfile.Item
-	offset   int64
-	reported int64
+	run            run
+	summary        map[string]wandbfile.Item
+	offset         int64
+	reportedOffset int64
 }
 
 // NewRunReader returns a reader for a file whose history up to an offset is in the report already. It reads that part again for the
 // summary and for the definitions of metrics.
 func NewRunReader(reported int64) *RunReader {
 	return &RunReader{
-		run:      run{steps: steps{}, logged: map[string]bool{}, summary: map[string]string{}},
-		summary:  map[string]wandbfile.Item{},
-		reported: reported,
+		run:            run{steps: stepAxes{}, historyMetrics: map[string]bool{}, summary: map[string]string{}},
+		summary:        map[string]wandbfile.Item{},
+		reportedOffset: reported,
 	}
 }
 
@@ -67,36 +67,36 @@ func NewRunReader(reported int64) *RunReader {
 func (r *RunReader) History(path string) (lines []byte, offset int64, err error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, r.reported, err
+		return nil, r.reportedOffset, err
 	}
 	defer func() { _ = f.Close() }() // opened for reading
 	err = wandbfile.EachFrom(io.NewSectionReader(f, r.offset, math.MaxInt64), r.offset, func(record wandbfile.Record) error {
 		r.offset = record.End
-		if line := r.convert(record); record.End > r.reported {
+		if line := r.convertToReportLines(record); record.End > r.reportedOffset {
 			lines = append(lines, line...)
-			r.reported = record.End
+			r.reportedOffset = record.End
 		}
 		if len(lines) >= 1<<20 {
-			return errEnough
+			return errStopReading
 		}
 		return nil
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStopReading) {
 		err = nil
 	}
-	return lines, r.reported, err
+	return lines, r.reportedOffset, err
 }
 
-func (r *RunReader) convert(record wandbfile.Record) []byte {
+func (r *RunReader) convertToReportLines(record wandbfile.Record) []byte {
 	switch record.Kind {
 	case wandbfile.Metric:
-		r.run.steps.define(record.Name, record.Steps)
+		r.run.steps.defineMetric(record.Name, record.Steps)
 	case wandbfile.History:
 		metrics, time := r.run.metricsOf(record.Items)
 		for name := range metrics {
-			r.run.logged[name] = true
+			r.run.historyMetrics[name] = true
 		}
-		return r.run.render(metrics, time)
+		return r.run.formatReportLines(metrics, time)
 	case wandbfile.Summary:
 		for _, it := range record.Items {
 			r.summary[strings.Join(it.Path, "\x00")] = it
@@ -108,7 +108,7 @@ func (r *RunReader) convert(record wandbfile.Record) []byte {
 // Summary returns the lines for the metrics that only the summary has. Call it after the whole history was read.
 func (r *RunReader) Summary() []byte {
 	metrics, time := r.run.metricsOf(slices.Collect(maps.Values(r.summary)))
-	return r.run.render(r.run.unlogged(metrics), time)
+	return r.run.formatReportLines(r.run.newSummaryMetrics(metrics), time)
 }
 
 // metricsOf returns the metrics among the items and their time, and stores their step in the run.
@@ -131,7 +131,7 @@ func (r *run) metricsOf(items []wandbfile.Item) (metrics map[string]string, time
 			if last > 0 {
 				prefix = strings.Join(it.Path[:last], ".") + "."
 			}
-			flatten(metrics, prefix, map[string]json.RawMessage{name: value["value"]})
+			flattenMetrics(metrics, prefix, map[string]json.RawMessage{name: value["value"]})
 		}
 	}
 	maps.DeleteFunc(metrics, func(name, _ string) bool {

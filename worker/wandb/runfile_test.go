@@ -73,8 +73,8 @@ func recordOf(field protowire.Number, namesAndValues ...string) []byte {
 
 func TestOfflineRunIsRead(t *testing.T) {
 	dir := t.TempDir()
-	folder := filepath.Join(dir, "wandb", "offline-run-1-a")
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+	runDir := filepath.Join(dir, "wandb", "offline-run-1-a")
+	if err := os.MkdirAll(runDir, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	long := `"` + strings.Repeat("x", 3*blockSize) + `"`
@@ -101,11 +101,11 @@ func TestOfflineRunIsRead(t *testing.T) {
 		"of a killed run":    {append(whole, logOf(records[0])[len(fileHeader):20]...), false},
 		"damaged at the end": {damaged, true},
 	} {
-		if err := os.WriteFile(filepath.Join(folder, "run-a.wandb"), c.file, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(runDir, "run-a.wandb"), c.file, 0o644); err != nil {
 			t.Fatal(err)
 		}
 		r := NewRunReader(0)
-		got, _, err := r.History(filepath.Join(folder, "run-a.wandb"))
+		got, _, err := r.History(filepath.Join(runDir, "run-a.wandb"))
 		if (err != nil) != c.bad {
 			t.Errorf("%s: error %v", name, err)
 		}
@@ -119,7 +119,7 @@ func TestOfflineRunIsRead(t *testing.T) {
 	r := NewRunReader(0)
 	const piece = 4099
 	for size := 0; size < len(whole)+2*piece; size += piece {
-		file := filepath.Join(folder, "run-a.wandb")
+		file := filepath.Join(runDir, "run-a.wandb")
 		if err := os.WriteFile(file, whole[:min(size, len(whole))], 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -142,17 +142,17 @@ func TestOnlyOwnUnservedRunsNeedReading(t *testing.T) {
 		return logOf(protowire.AppendBytes(protowire.AppendTag(nil, 17, protowire.BytesType), recordOf(4, markKey, `"`+mark+`"`)))
 	}
 	for _, c := range []struct {
-		name, folder string
+		name, runDir string
 		file         []byte
 		needs, known bool
 	}{
-		{"in the user's account", "run-1-a", runWith(mark("mine", false)), true, true},
-		{"received by the server", "run-1-a", runWith(mark("mine", true)), false, true},
-		{"kept offline by the script", "offline-run-1-a", runWith(mark("mine", true)), true, true},
-		{"of another trial", "offline-run-1-a", runWith(mark("other", false)), false, true},
+		{"in the user's account", "run-1-a", runWith(attemptMark("mine", false)), true, true},
+		{"received by the server", "run-1-a", runWith(attemptMark("mine", true)), false, true},
+		{"kept offline by the script", "offline-run-1-a", runWith(attemptMark("mine", true)), true, true},
+		{"of another trial", "offline-run-1-a", runWith(attemptMark("other", false)), false, true},
 		{"not written yet", "offline-run-1-a", logOf(), false, false},
 	} {
-		path := filepath.Join(t.TempDir(), c.folder, "run-a.wandb")
+		path := filepath.Join(t.TempDir(), c.runDir, "run-a.wandb")
 		os.Mkdir(filepath.Dir(path), 0o755)
 		os.WriteFile(path, c.file, 0o644)
 		if needs, known := NeedsReading(path, "mine", t.TempDir()); needs != c.needs || known != c.known {

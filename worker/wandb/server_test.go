@@ -24,7 +24,7 @@ type client struct {
 // newClient opens a trial and returns a client that has its environment.
 func newClient(t *testing.T, s *Server) *client {
 	t.Helper()
-	for _, name := range destination {
+	for _, name := range destinationVars {
 		unset(t, name)
 	}
 	t.Setenv("NETRC", os.DevNull) // whoever runs the test may have an account
@@ -33,7 +33,7 @@ func newClient(t *testing.T, s *Server) *client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.base, _ = lookup("WANDB_BASE_URL", env)
+	c.base, _ = lookupEnv("WANDB_BASE_URL", env)
 	if !strings.HasPrefix(c.base, "http://127.0.0.1:") {
 		t.Fatalf("the client is sent to %q", c.base)
 	}
@@ -217,7 +217,7 @@ func TestNextServerIsFound(t *testing.T) {
 }
 
 func TestUsersChoiceStays(t *testing.T) {
-	for _, name := range destination {
+	for _, name := range destinationVars {
 		unset(t, name)
 	}
 	t.Setenv("NETRC", os.DevNull)
@@ -227,10 +227,10 @@ func TestUsersChoiceStays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if dir, ok := lookup("WANDB_DIR", env); ok {
+	if dir, ok := lookupEnv("WANDB_DIR", env); ok {
 		t.Errorf("the user's folder became %q", dir)
 	}
-	if got, _ := lookup("no_proxy", env); got != "example.com,127.0.0.1" {
+	if got, _ := lookupEnv("no_proxy", env); got != "example.com,127.0.0.1" {
 		t.Errorf("a proxy is not asked for %q", got)
 	}
 	env, err = s.Environ(trial, []string{"WANDB_MODE=offline"})

@@ -10,69 +10,69 @@ import (
 	"swath/internal/wandbfile"
 )
 
-// steps says which metrics have steps of their own. A script sets them with define_metric("val/*",
+// stepAxes says which metrics have steps of their own. A script sets them with define_metric("val/*",
 // step_metric="epoch"). The others have the run's steps, which count the calls of wandb.log.
-type steps map[string]*axis
+type stepAxes map[string]*stepAxis
 
-// axis is a metric whose values are steps.
-type axis struct {
+// stepAxis is a metric whose values are steps.
+type stepAxis struct {
 	metric string
 	last   string // the step of the last line that had the metric; empty for none
 	broken bool   // a value was no integer, so the metric's values cannot be steps
 }
 
-// define adds what a call of define_metric was given.
-func (s steps) define(name, by string) {
-	if by == "" {
+// defineMetric adds what a call of define_metric was given.
+func (s stepAxes) defineMetric(name, stepMetric string) {
+	if stepMetric == "" {
 		return
 	}
-	if s[by] == nil {
-		s[by] = &axis{metric: by} // its own steps are its values, too
+	if s[stepMetric] == nil {
+		s[stepMetric] = &stepAxis{metric: stepMetric} // its own steps are its values, too
 	}
-	s[name] = s[by]
+	s[name] = s[stepMetric]
 }
 
-// of returns the step of a metric in a line with some metrics. otherwise is the run's own step.
-func (s steps) of(name string, line map[string]string, otherwise string) string {
+// stepOf returns the step of a metric in a line with some metrics. otherwise is the run's own step.
+func (s stepAxes) stepOf(name string, line map[string]string, runStep string) string {
 	a := s[name]
 	for n := len(name); a == nil && n >= 0 && len(s) > 0; n-- {
 		a = s[name[:n]+"*"] // the longest pattern counts
 	}
 	if a == nil || a.broken {
-		return otherwise
+		return runStep
 	}
 	if value, ok := line[a.metric]; ok {
 		v, err := strconv.ParseFloat(value, 64)
 		if err != nil || v != float64(int64(v)) {
 			a.broken = true
-			return otherwise
+			return runStep
 		}
 		a.last = strconv.FormatInt(int64(v), 10)
 	}
 	if a.last == "" {
-		return otherwise
+		return runStep
 	}
 	return a.last
 }
 
-// errEnough ends the reading of a run's file.
-var errEnough = errors.New("enough was read")
+// errStopReading ends the reading of a run's file.
+var errStopReading = errors.New("enough was read")
 
-// stepsOf reads how a run's metrics were defined from the run's own file, as the client tells the server
-// only at the end. The client writes the file shortly before it sends the first line of the history, so stepsOf
+// readStepAxes reads how a run's metrics were defined from the run's own file, as the client tells the server
+// only at the end. The client writes the file shortly before it sends the first line of the history, so readStepAxes
 // may have to wait for a moment. Clients before 0.31 write the file too late.
-func stepsOf(dir, id string) steps {
-	s := steps{}
+func readStepAxes(dir, id string) stepAxes {
+	s := stepAxes{}
 	files, _ := filepath.Glob(filepath.Join(dir, "wandb", "run-*-"+id, "run-"+id+".wandb")) // the id has letters and digits
 	for _, file := range files {
 		for range 20 {
 			clear(s)
-			if readFile(file, func(r wandbfile.Record) error {
+			if forEachRecord(file, func(r wandbfile.Record) error {
 				switch r.Kind {
 				case wandbfile.Metric:
-					s.define(r.Name, r.Steps)
+					s.defineMetric(r.Name, r.Steps)
 				case wandbfile.History:
-					return errEnough
+					return errStopReading
 				}
 				return nil
 			}) != nil {
@@ -84,8 +84,8 @@ func stepsOf(dir, id string) steps {
 	return s
 }
 
-// readFile calls fn with the records of a run's file.
-func readFile(file string, fn func(wandbfile.Record) error) error {
+// forEachRecord calls fn with the records of a run's file.
+func forEachRecord(file string, fn func(wandbfile.Record) error) error {
 	f, err := os.Open(file)
 	if err != nil {
 		return err

@@ -20,12 +20,12 @@ func definition(field protowire.Number, name, steps string) []byte {
 // define_metric says which metric has another's steps.
 func TestMetricsHaveTheirSteps(t *testing.T) {
 	c := newClient(t, newServer(t))
-	folder := filepath.Join(c.dir, "wandb", "run-1-r1")
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+	runDir := filepath.Join(c.dir, "wandb", "run-1-r1")
+	if err := os.MkdirAll(runDir, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	log := logOf(definition(1, "epoch", ""), definition(2, "val/*", "epoch"), definition(1, "val/part", "part"), recordOf(2, "_step", "0", "loss", "1"))
-	if err := os.WriteFile(filepath.Join(folder, "run-r1.wandb"), log, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(runDir, "run-r1.wandb"), log, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	c.stream("r1", `{"files": {"wandb-history.jsonl": {"offset": 0, "content": [

@@ -22,11 +22,11 @@ import (
 )
 
 const (
-	attempts       = 5 // the limit of attempts in a row that bring no new byte
+	maxAttempts    = 5 // the limit of attempts in a row that bring no new byte
 	defaultPause   = time.Second
 	maxPause       = 30 * time.Second
 	defaultSilence = time.Minute
-	reserve        = 16 << 20 // bytes that a download leaves free on the disk
+	reservedBytes  = 16 << 20 // bytes that a download leaves free on the disk
 )
 
 // download fetches one file.
@@ -36,17 +36,17 @@ type download struct {
 	client    *http.Client
 	pause     time.Duration
 	silence   time.Duration
-	progress  *tally
+	progress  *progressTracker
 	space     func(dir string) (free, total int64, known bool)
 
-	part     *os.File
-	have     int64 // bytes in the part
-	total    int64 // according to the server; -1 while unknown
-	received int64 // bytes received over the network
-	resumed  int64 // bytes of the part that an earlier call had left and this call keeps
+	part          *os.File
+	partBytes     int64 // bytes in the part
+	total         int64 // according to the server; -1 while unknown
+	receivedBytes int64 // bytes received over the network
+	resumedBytes  int64 // bytes of the part that an earlier call had left and this call keeps
 }
 
-func newDownload(from, path string, f file, opts Options, progress *tally) *download {
+func newDownload(from, path string, f file, opts Options, progress *progressTracker) *download {
 	d := &download{
 		url: from, path: path, file: f,
 		client:   cmp.Or(opts.Client, &http.Client{}),
@@ -62,18 +62,18 @@ func newDownload(from, path string, f file, opts Options, progress *tally) *down
 
 func (d *download) partPath() string { return d.path + ".part" }
 
-// permanent marks an error that a retry would meet again.
-type permanent struct{ error }
+// permanentError marks an error that a retry would meet again.
+type permanentError struct{ error }
 
-func (p permanent) Unwrap() error { return p.error }
+func (p permanentError) Unwrap() error { return p.error }
 
-// retryAfter is an error with the time that the server asks to wait before the next attempt.
-type retryAfter struct {
+// retryAfterError is an error with the time that the server asks to wait before the next attempt.
+type retryAfterError struct {
 	error
 	wait time.Duration
 }
 
-func (r retryAfter) Unwrap() error { return r.error }
+func (r retryAfterError) Unwrap() error { return r.error }
 
 // run downloads the file, verifies it and gives it its final name.
 func (d *download) run(ctx context.Context) (err error) {
@@ -87,10 +87,10 @@ func (d *download) run(ctx context.Context) (err error) {
 		// publish has synced the part, so an error from Close would add no information.
 		_ = d.part.Close()
 	}()
-	if err := d.transfer(ctx); err != nil {
+	if err := d.transferWithRetries(ctx); err != nil {
 		return err
 	}
-	return d.publish()
+	return d.verifyAndRename()
 }
 
 // openPart opens the part that an earlier call left, and locks it against a second fetch of the same file.
@@ -113,7 +113,7 @@ func (d *download) openPart() error {
 		// not be written to.
 		if there, err := os.Stat(d.partPath()); err != nil || !os.SameFile(mine, there) {
 			_ = f.Close() // nothing was written
-			switch present, err := d.present(); {
+			switch present, err := d.isComplete(); {
 			case err != nil:
 				return err
 			case present:
@@ -121,11 +121,11 @@ func (d *download) openPart() error {
 			}
 			continue
 		}
-		d.part, d.have = f, mine.Size()
-		if size := d.file.bytes; size > 0 && d.have > size { // not a part of this file
-			return d.restart()
+		d.part, d.partBytes = f, mine.Size()
+		if size := d.file.bytes; size > 0 && d.partBytes > size { // not a part of this file
+			return d.truncatePart()
 		}
-		d.resumed = d.have
+		d.resumedBytes = d.partBytes
 		return nil
 	}
 }
@@ -133,40 +133,40 @@ func (d *download) openPart() error {
 // errFetched says that another process has completed the same download meanwhile.
 var errFetched = errors.New("another fetch has downloaded the file")
 
-// transfer makes attempts until the part is complete, with back-off between them.
-func (d *download) transfer(ctx context.Context) error {
-	if d.have > 0 && d.have == d.file.bytes {
+// transferWithRetries makes attempts until the part is complete, with back-off between them.
+func (d *download) transferWithRetries(ctx context.Context) error {
+	if d.partBytes > 0 && d.partBytes == d.file.bytes {
 		return nil // an earlier call was stopped just before it verified the part
 	}
-	wait, most := d.pause, d.have
+	wait, maxPartBytes := d.pause, d.partBytes
 	for failures := 0; ; {
-		err := d.attempt(ctx)
+		err := d.requestMissingBytes(ctx)
 		if err == nil {
 			return nil
 		}
 		kept := ""
-		if d.have > 0 {
-			kept = fmt.Sprintf("; %s of %s bytes are kept in %s, and the next fetch resumes from there", count(d.have), count(d.total), d.partPath())
+		if d.partBytes > 0 {
+			kept = fmt.Sprintf("; %s of %s bytes are kept in %s, and the next fetch resumes from there", formatCount(d.partBytes), formatCount(d.total), d.partPath())
 		}
 		if ctx.Err() != nil {
 			return fmt.Errorf("download %s: interrupted: %w%s", d.url, context.Cause(ctx), kept)
 		}
-		if p := (permanent{}); errors.As(err, &p) {
+		if p := (permanentError{}); errors.As(err, &p) {
 			return fmt.Errorf("download %s: %w", d.url, p.error)
 		}
 		// Progress means more bytes than ever before. A server that cannot resume and always breaks the connection
 		// would otherwise send bytes for ever.
-		if d.have > most {
-			most = d.have
+		if d.partBytes > maxPartBytes {
+			maxPartBytes = d.partBytes
 			failures = 0
 			wait = d.pause
 		}
 		failures++
-		if failures >= attempts {
+		if failures >= maxAttempts {
 			return fmt.Errorf("download %s: gave up after %d attempts: %w%s; hint: try again later or from a mirror (--url)", d.url, failures, err, kept)
 		}
 		pause := wait
-		if r := (retryAfter{}); errors.As(err, &r) && r.wait > pause {
+		if r := (retryAfterError{}); errors.As(err, &r) && r.wait > pause {
 			pause = min(r.wait, maxPause)
 		}
 		wait = min(2*wait, maxPause)
@@ -177,9 +177,9 @@ func (d *download) transfer(ctx context.Context) error {
 	}
 }
 
-// attempt makes one request for the missing bytes, and appends them to the part. It returns nil when the part has
+// requestMissingBytes makes one request for the missing bytes, and appends them to the part. It returns nil when the part has
 // the size that the server names.
-func (d *download) attempt(ctx context.Context) error {
+func (d *download) requestMissingBytes(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	watchdog := time.AfterFunc(d.silence, func() {
@@ -189,68 +189,68 @@ func (d *download) attempt(ctx context.Context) error {
 
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, d.url, nil)
 	if err != nil {
-		return permanent{err}
+		return permanentError{err}
 	}
 	request.Header.Set("Accept-Encoding", "identity") // not compressed: the checksum is that of the stored file
-	if d.have > 0 {
-		request.Header.Set("Range", fmt.Sprintf("bytes=%d-", d.have))
-		if v := d.readVersion(); v.URL == d.url && v.validator() != "" {
-			request.Header.Set("If-Range", v.validator())
+	if d.partBytes > 0 {
+		request.Header.Set("Range", fmt.Sprintf("bytes=%d-", d.partBytes))
+		if v := d.readVersion(); v.URL == d.url && v.ifRangeValue() != "" {
+			request.Header.Set("If-Range", v.ifRangeValue())
 		}
 	}
 	response, err := d.client.Do(request)
 	if err != nil {
-		return classify(ctx, err)
+		return classifyError(ctx, err)
 	}
 	defer func() { _ = response.Body.Close() }() // everything needed has been read
-	if err := d.accept(response); err != nil {
+	if err := d.handleResponseHeader(response); err != nil {
 		return err
 	}
-	if d.total >= 0 && d.have == d.total {
+	if d.total >= 0 && d.partBytes == d.total {
 		return nil
 	}
 	return d.copyBody(ctx, response.Body, watchdog)
 }
 
-// accept decides from the response's header whether its body continues the part or replaces it.
-func (d *download) accept(response *http.Response) error {
+// handleResponseHeader decides from the response's header whether its body continues the part or replaces it.
+func (d *download) handleResponseHeader(response *http.Response) error {
 	switch code := response.StatusCode; {
 	case code == http.StatusPartialContent:
-		first, total, ok := contentRange(response.Header.Get("Content-Range"))
-		if !ok || first != d.have {
+		first, total, ok := parseContentRange(response.Header.Get("Content-Range"))
+		if !ok || first != d.partBytes {
 			// This is not the requested range. The next attempt downloads the file from its beginning.
-			return joined(fmt.Errorf("the server sent the range %q instead of the bytes from %d", response.Header.Get("Content-Range"), d.have), d.restart())
+			return withCleanupError(fmt.Errorf("the server sent the range %q instead of the bytes from %d", response.Header.Get("Content-Range"), d.partBytes), d.truncatePart())
 		}
 		d.total = total
 	case code == http.StatusOK:
 		// The server does not support ranges, or it has another version of the file than the part.
-		if err := d.restart(); err != nil {
+		if err := d.truncatePart(); err != nil {
 			return err
 		}
 		d.total = response.ContentLength
-	case code == http.StatusRequestedRangeNotSatisfiable && d.have > 0:
-		if _, total, ok := contentRange(response.Header.Get("Content-Range")); ok && total == d.have {
+	case code == http.StatusRequestedRangeNotSatisfiable && d.partBytes > 0:
+		if _, total, ok := parseContentRange(response.Header.Get("Content-Range")); ok && total == d.partBytes {
 			d.total = total // the part is complete
 			return nil
 		}
-		return joined(errors.New("the partial download is longer than the server's file"), d.restart())
+		return withCleanupError(errors.New("the partial download is longer than the server's file"), d.truncatePart())
 	case code == http.StatusRequestTimeout || code == http.StatusTooManyRequests || code >= 500:
 		seconds, _ := strconv.Atoi(response.Header.Get("Retry-After")) // 0 if it is absent or a date
-		return retryAfter{fmt.Errorf("the server answered %s", response.Status), time.Duration(min(max(seconds, 0), 3600)) * time.Second}
+		return retryAfterError{fmt.Errorf("the server answered %s", response.Status), time.Duration(min(max(seconds, 0), 3600)) * time.Second}
 	default:
-		return permanent{fmt.Errorf("the server answered %s; hint: if the file has moved, specify another source with --url", response.Status)}
+		return permanentError{fmt.Errorf("the server answered %s; hint: if the file has moved, specify another source with --url", response.Status)}
 	}
 	if want := d.file.bytes; want > 0 && d.total < 0 {
 		d.total = want
 	} else if want > 0 && d.total != want {
-		return permanent{fmt.Errorf("the server offers %s bytes, but the published file has %s; hint: specify another source with --url", count(d.total), count(want))}
+		return permanentError{fmt.Errorf("the server offers %s bytes, but the published file has %s; hint: specify another source with --url", formatCount(d.total), formatCount(want))}
 	}
 	if err := d.writeVersion(response); err != nil {
-		return permanent{err}
+		return permanentError{err}
 	}
-	if lack := d.total - d.have; d.total >= 0 {
-		if free, _, known := d.space(filepath.Dir(d.path)); known && lack+reserve > free {
-			return permanent{fmt.Errorf("%s needs %s more bytes, but its disk has %s free; hint: free some space, or specify another directory with --data", d.path, count(lack), count(free))}
+	if lack := d.total - d.partBytes; d.total >= 0 {
+		if free, _, known := d.space(filepath.Dir(d.path)); known && lack+reservedBytes > free {
+			return permanentError{fmt.Errorf("%s needs %s more bytes, but its disk has %s free; hint: free some space, or specify another directory with --data", d.path, formatCount(lack), formatCount(free))}
 		}
 	}
 	return nil
@@ -258,35 +258,35 @@ func (d *download) accept(response *http.Response) error {
 
 // copyBody appends the body of a response to the part.
 func (d *download) copyBody(ctx context.Context, body io.Reader, watchdog *time.Timer) error {
-	d.progress.at(d.have, d.total)
+	d.progress.update(d.partBytes, d.total)
 	buf := make([]byte, 256<<10)
 	for {
 		n, err := body.Read(buf)
 		watchdog.Reset(d.silence)
 		if n > 0 {
-			if d.total >= 0 && d.have+int64(n) > d.total {
-				return joined(permanent{fmt.Errorf("the server sent more than the %s bytes of the file; the partial download was removed; hint: fetch again, or specify another source with --url", count(d.total))}, d.removePart())
+			if d.total >= 0 && d.partBytes+int64(n) > d.total {
+				return withCleanupError(permanentError{fmt.Errorf("the server sent more than the %s bytes of the file; the partial download was removed; hint: fetch again, or specify another source with --url", formatCount(d.total))}, d.removePart())
 			}
-			if _, err := d.part.WriteAt(buf[:n], d.have); err != nil {
-				return permanent{fmt.Errorf("write %s: %w", d.partPath(), err)}
+			if _, err := d.part.WriteAt(buf[:n], d.partBytes); err != nil {
+				return permanentError{fmt.Errorf("write %s: %w", d.partPath(), err)}
 			}
-			d.have += int64(n)
-			d.received += int64(n)
-			d.progress.at(d.have, d.total)
+			d.partBytes += int64(n)
+			d.receivedBytes += int64(n)
+			d.progress.update(d.partBytes, d.total)
 		}
 		switch {
-		case errors.Is(err, io.EOF) && d.total >= 0 && d.have < d.total:
-			return fmt.Errorf("the connection ended after %s of %s bytes", count(d.have), count(d.total))
+		case errors.Is(err, io.EOF) && d.total >= 0 && d.partBytes < d.total:
+			return fmt.Errorf("the connection ended after %s of %s bytes", formatCount(d.partBytes), formatCount(d.total))
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
-			return classify(ctx, fmt.Errorf("after %s of %s bytes: %w", count(d.have), count(d.total), err))
+			return classifyError(ctx, fmt.Errorf("after %s of %s bytes: %w", formatCount(d.partBytes), formatCount(d.total), err))
 		}
 	}
 }
 
-// publish verifies the complete part and gives it its final name.
-func (d *download) publish() error {
+// verifyAndRename verifies the complete part and gives it its final name.
+func (d *download) verifyAndRename() error {
 	// Sync first: after a crash, the final name must not stand for a file with missing bytes.
 	if err := d.part.Sync(); err != nil {
 		return fmt.Errorf("write %s: %w", d.partPath(), err)
@@ -296,8 +296,8 @@ func (d *download) publish() error {
 		return err
 	}
 	if sum != d.file.sha256 {
-		return joined(fmt.Errorf("the download from %s is corrupted or is another file: %s bytes with sha256 %s, want %s; it was removed; "+
-			"hint: fetch again, or specify another source with --url", d.url, count(d.have), sum, d.file.sha256), d.removePart())
+		return withCleanupError(fmt.Errorf("the download from %s is corrupted or is another file: %s bytes with sha256 %s, want %s; it was removed; "+
+			"hint: fetch again, or specify another source with --url", d.url, formatCount(d.partBytes), sum, d.file.sha256), d.removePart())
 	}
 	d.releasePart()
 	if err := fileio.Rename(d.partPath(), d.path); err != nil {
@@ -315,17 +315,17 @@ func (d *download) releasePart() {
 	}
 }
 
-// restart empties the part.
-func (d *download) restart() error {
+// truncatePart empties the part.
+func (d *download) truncatePart() error {
 	if err := d.part.Truncate(0); err != nil {
-		return permanent{fmt.Errorf("empty %s: %w", d.partPath(), err)}
+		return permanentError{fmt.Errorf("empty %s: %w", d.partPath(), err)}
 	}
-	d.have, d.resumed = 0, 0
+	d.partBytes, d.resumedBytes = 0, 0
 	return nil
 }
 
 func (d *download) removePart() error {
-	d.have = 0
+	d.partBytes = 0
 	d.removeVersion()
 	d.releasePart()
 	if err := os.Remove(d.partPath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -334,16 +334,16 @@ func (d *download) removePart() error {
 	return nil
 }
 
-// joined adds the error of the clean-up, if any, to the failure that caused it, on one line.
-func joined(err, cleanup error) error {
+// withCleanupError adds the error of the clean-up, if any, to the failure that caused it, on one line.
+func withCleanupError(err, cleanup error) error {
 	if cleanup == nil {
 		return err
 	}
 	return fmt.Errorf("%w; also: %w", err, cleanup)
 }
 
-// classify marks permanent errors. If the watchdog cancelled the request, it returns the watchdog's error.
-func classify(ctx context.Context, err error) error {
+// classifyError marks permanent errors. If the watchdog cancelled the request, it returns the watchdog's error.
+func classifyError(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.Canceled) {
 		return cause
 	}
@@ -357,15 +357,15 @@ func classify(ctx context.Context, err error) error {
 	}
 	switch {
 	case errors.As(err, &dns) && dns.IsNotFound:
-		return permanent{fmt.Errorf("%w; hint: check the network, or specify another source with --url", err)}
+		return permanentError{fmt.Errorf("%w; hint: check the network, or specify another source with --url", err)}
 	case errors.As(err, &cert):
-		return permanent{err}
+		return permanentError{err}
 	}
 	return err
 }
 
-// contentRange parses "bytes FIRST-LAST/TOTAL" and "bytes */TOTAL". total is -1 if the server does not know it.
-func contentRange(header string) (first, total int64, ok bool) {
+// parseContentRange parses "bytes FIRST-LAST/TOTAL" and "bytes */TOTAL". total is -1 if the server does not know it.
+func parseContentRange(header string) (first, total int64, ok bool) {
 	spec, ok := strings.CutPrefix(header, "bytes ")
 	if !ok {
 		return 0, 0, false
@@ -394,8 +394,8 @@ func contentRange(header string) (first, total int64, ok bool) {
 	return first, total, true
 }
 
-// count formats a number of bytes; it returns a question mark if the number is unknown.
-func count(n int64) string {
+// formatCount formats a number of bytes; it returns a question mark if the number is unknown.
+func formatCount(n int64) string {
 	if n < 0 {
 		return "?"
 	}

@@ -49,26 +49,26 @@ type Result struct {
 // Files with the right checksum are kept without a request. A file with other contents under the final name is never
 // changed; Fetch returns an error that says so. When ctx ends, the received bytes are kept for the next call.
 func Fetch(ctx context.Context, set, dir string, opts Options) (Result, error) {
-	src, err := find(set)
+	src, err := findSource(set)
 	if err != nil {
 		return Result{}, err
 	}
-	if src, err = src.mirrored(opts.URL, opts.SHA256); err != nil {
+	if src, err = src.withMirror(opts.URL, opts.SHA256); err != nil {
 		return Result{}, err
 	}
 	if dir == "" {
 		return Result{}, fmt.Errorf("fetch %s: no data directory was specified; hint: pass --data DIR, or set SWATH_DATA", set)
 	}
-	folder := filepath.Join(dir, src.folder)
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+	targetDir := filepath.Join(dir, src.subdir)
+	if err := os.MkdirAll(targetDir, 0o755); err != nil {
 		return Result{}, fmt.Errorf("fetch %s: create the data directory: %w", set, err)
 	}
 
-	result := Result{Path: folder}
-	progress := newTally(src, opts.Progress)
+	result := Result{Path: targetDir}
+	progress := newProgressTracker(src, opts.Progress)
 	for _, f := range src.files {
-		d := newDownload(src.url(f), filepath.Join(folder, f.name), f, opts, progress)
-		present, err := d.present()
+		d := newDownload(src.url(f), filepath.Join(targetDir, f.name), f, opts, progress)
+		present, err := d.isComplete()
 		if err == nil && !present {
 			err = d.run(ctx)
 		}
@@ -76,34 +76,34 @@ func Fetch(ctx context.Context, set, dir string, opts Options) (Result, error) {
 			return Result{}, fmt.Errorf("fetch %s: %w", set, err)
 		}
 		size := d.size()
-		progress.finish(size)
+		progress.finishFile(size)
 		result.Bytes += size
-		result.Downloaded += d.received
-		result.Resumed += d.resumed
+		result.Downloaded += d.receivedBytes
+		result.Resumed += d.resumedBytes
 	}
 	if len(src.files) == 1 {
-		result.Path = filepath.Join(folder, src.files[0].name)
+		result.Path = filepath.Join(targetDir, src.files[0].name)
 	}
 	return result, nil
 }
 
-// tally adds up the progress of a set's files.
-type tally struct {
-	report   func(done, total int64)
-	total    int64 // of the set; 0 if unknown
-	finished int64 // bytes of the files that are complete
+// progressTracker adds up the progress of a set's files.
+type progressTracker struct {
+	report        func(done, total int64)
+	total         int64 // of the set; 0 if unknown
+	finishedBytes int64 // bytes of the files that are complete
 }
 
-func newTally(src source, report func(done, total int64)) *tally {
-	t := &tally{report: report}
+func newProgressTracker(src source, report func(done, total int64)) *progressTracker {
+	t := &progressTracker{report: report}
 	for _, f := range src.files {
 		t.total += f.bytes
 	}
 	return t
 }
 
-// at reports the progress of the current file. size is the file's size according to the server, or -1.
-func (t *tally) at(done, size int64) {
+// update reports the progress of the current file. size is the file's size according to the server, or -1.
+func (t *progressTracker) update(done, size int64) {
 	if t.report == nil {
 		return
 	}
@@ -111,16 +111,16 @@ func (t *tally) at(done, size int64) {
 	if total == 0 { // one file, whose size is not published
 		total = size
 	}
-	t.report(t.finished+done, total)
+	t.report(t.finishedBytes+done, total)
 }
 
-func (t *tally) finish(size int64) {
-	t.at(size, size)
-	t.finished += size
+func (t *progressTracker) finishFile(size int64) {
+	t.update(size, size)
+	t.finishedBytes += size
 }
 
-// present reports whether the final file is there. It never changes a file with other contents.
-func (d *download) present() (bool, error) {
+// isComplete reports whether the final file is there. It never changes a file with other contents.
+func (d *download) isComplete() (bool, error) {
 	info, err := os.Stat(d.path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

@@ -277,8 +277,8 @@ func TestFetchGivesUp(t *testing.T) {
 	dir := t.TempDir()
 	_, err := Fetch(context.Background(), "cifar10", dir, s.options(body))
 	wantError(t, err, "gave up after 5 attempts", "are kept in", "--url")
-	if n := s.count(); n < attempts || n > attempts+1 {
-		t.Errorf("%d requests, want %d or one more", n, attempts)
+	if n := s.count(); n < maxAttempts || n > maxAttempts+1 {
+		t.Errorf("%d requests, want %d or one more", n, maxAttempts)
 	}
 	wantNames(t, dir, "cifar-10-binary.tar.gz.part", "cifar-10-binary.tar.gz.part.json")
 }
@@ -401,8 +401,8 @@ func TestFetchServerErrorForEver(t *testing.T) {
 	})
 	_, err := Fetch(context.Background(), "cifar10", t.TempDir(), s.options(nil))
 	wantError(t, err, "gave up after 5 attempts", "500 Internal Server Error")
-	if s.count() != attempts {
-		t.Errorf("%d requests, want %d", s.count(), attempts)
+	if s.count() != maxAttempts {
+		t.Errorf("%d requests, want %d", s.count(), maxAttempts)
 	}
 }
 
@@ -457,19 +457,19 @@ func TestFetchDiskTooSmall(t *testing.T) {
 	body := content()
 	s := newServer(t, func(_ int, w http.ResponseWriter, r *http.Request) { serve(w, r, body) })
 	dir := t.TempDir()
-	src, err := find("cifar10")
+	src, err := findSource("cifar10")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if src, err = src.mirrored(s.URL+"/a", sum(body)); err != nil {
+	if src, err = src.withMirror(s.URL+"/a", sum(body)); err != nil {
 		t.Fatal(err)
 	}
-	d := newDownload(src.url(src.files[0]), filepath.Join(dir, "a"), src.files[0], Options{}, newTally(src, nil))
+	d := newDownload(src.url(src.files[0]), filepath.Join(dir, "a"), src.files[0], Options{}, newProgressTracker(src, nil))
 	d.space = func(string) (free, total int64, known bool) { return 12_345, 1 << 40, true }
 	wantError(t, d.run(context.Background()), "needs 1,000,003 more bytes", "12,345 free", "--data")
 }
 
-func TestFetchUnwritableFolder(t *testing.T) {
+func TestFetchUnwritableDirectory(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	write(t, file, nil)
 	_, err := Fetch(context.Background(), "cifar10", filepath.Join(file, "data"), Options{})
@@ -505,7 +505,7 @@ func TestFetchSeveralFiles(t *testing.T) {
 	s := newServer(t, func(_ int, w http.ResponseWriter, r *http.Request) {
 		serve(w, r, bodies[strings.TrimPrefix(r.URL.Path, "/set/")])
 	})
-	src := source{set: "test-set", folder: "sub", base: s.URL + "/set/"}
+	src := source{set: "test-set", subdir: "sub", base: s.URL + "/set/"}
 	total := int64(0)
 	for _, name := range []string{"a.gz", "b.gz", "c.gz"} {
 		src.files = append(src.files, file{name, int64(len(bodies[name])), sum(bodies[name])})
@@ -551,7 +551,7 @@ func TestContentRange(t *testing.T) {
 		{"bytes 5/10", 0, 0, false},
 		{"bytes 5-9/-1", 0, 0, false},
 	} {
-		first, total, ok := contentRange(c.header)
+		first, total, ok := parseContentRange(c.header)
 		if first != c.first || total != c.total || ok != c.ok {
 			t.Errorf("%q: %d, %d, %v", c.header, first, total, ok)
 		}

@@ -10,7 +10,7 @@ import (
 // source says where to download a set.
 type source struct {
 	set    string
-	folder string // relative to the data directory; "" for the data directory itself
+	subdir string // relative to the data directory; "" for the data directory itself
 	base   string // URL of the directory that holds the files; ends in a slash
 	files  []file
 }
@@ -34,7 +34,7 @@ var sources = []source{
 	},
 	{
 		set:    "fashion-mnist",
-		folder: "fashion-mnist",
+		subdir: "fashion-mnist",
 		base:   "http://fashion-mnist.s3-website.eu-central-1.amazonaws.com/",
 		files: []file{
 			{"train-images-idx3-ubyte.gz", 26_421_880, "3aede38d61863908ad78613f6a32ed271626dd12800ba2636569512369268a84"},
@@ -54,7 +54,7 @@ func Names() []string {
 	return names
 }
 
-func find(set string) (source, error) {
+func findSource(set string) (source, error) {
 	for _, s := range sources {
 		if s.set == set {
 			return s, nil
@@ -70,8 +70,8 @@ func find(set string) (source, error) {
 	return source{}, fmt.Errorf("cannot fetch %q; hint: the datasets that can be fetched are afhq, %s", set, known)
 }
 
-// mirrored returns the source with the caller's URL and checksum.
-func (s source) mirrored(at, sum string) (source, error) {
+// withMirror returns the source with the caller's URL and checksum.
+func (s source) withMirror(mirrorURL, sum string) (source, error) {
 	s.files = slices.Clone(s.files)
 	if sum != "" {
 		if len(s.files) != 1 {
@@ -85,18 +85,18 @@ func (s source) mirrored(at, sum string) (source, error) {
 			s.files[0].sha256, s.files[0].bytes = sum, 0
 		}
 	}
-	if at == "" {
+	if mirrorURL == "" {
 		return s, nil
 	}
-	u, err := url.Parse(at)
+	u, err := url.Parse(mirrorURL)
 	if err != nil {
 		return s, fmt.Errorf("fetch %s: %w", s.set, err)
 	}
 	isHTTP := u.Scheme == "http" || u.Scheme == "https"
 	if !isHTTP || u.Host == "" {
-		return s, fmt.Errorf("fetch %s: %q is not an http or https URL", s.set, at)
+		return s, fmt.Errorf("fetch %s: %q is not an http or https URL", s.set, mirrorURL)
 	}
-	s.base = at
+	s.base = mirrorURL
 	return s, nil
 }
 

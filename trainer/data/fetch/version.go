@@ -16,9 +16,9 @@ type version struct {
 	LastModified string `json:"last_modified,omitempty"`
 }
 
-// validator returns the value for If-Range. A weak ETag does not guarantee equal bytes, so it must not be used
+// ifRangeValue returns the value for If-Range. A weak ETag does not guarantee equal bytes, so it must not be used
 // there (RFC 9110, section 13.1.5).
-func (v version) validator() string {
+func (v version) ifRangeValue() string {
 	if v.ETag != "" && !strings.HasPrefix(v.ETag, "W/") {
 		return v.ETag
 	}

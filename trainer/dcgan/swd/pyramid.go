@@ -8,8 +8,8 @@ const smallestLevel = 16
 // taps is the binomial filter for reducing and enlarging.
 var taps = [5]float32{1. / 16, 4. / 16, 6. / 16, 4. / 16, 1. / 16}
 
-// levels returns the sizes of the levels of a pyramid over images of a size, largest first.
-func levels(size int) []int {
+// levelSizes returns the sizes of the levels of a pyramid over images of a size, largest first.
+func levelSizes(size int) []int {
 	sizes := []int{size}
 	for size%2 == 0 && size/2 >= smallestLevel {
 		size /= 2
@@ -18,13 +18,13 @@ func levels(size int) []int {
 	return sizes
 }
 
-// pyramid returns the levels of the Laplacian pyramid of all images. Each level is the difference
+// laplacianPyramid returns the levels of the Laplacian pyramid of all images. Each level is the difference
 // between an image and its copy that was reduced and enlarged again. The last level is the smallest
 // copy.
-func pyramid(images Images) []Images {
+func laplacianPyramid(images Images) []Images {
 	var out []Images
 	current := images
-	for _, size := range levels(images.Size)[1:] {
+	for _, size := range levelSizes(images.Size)[1:] {
 		smaller := Images{Size: size, Channels: images.Channels, Pixels: make([]float32, len(current.Pixels)/4)}
 		details := Images{Size: current.Size, Channels: images.Channels, Pixels: make([]float32, len(current.Pixels))}
 		kernel.Parallel(images.count(), 1, func(i, _ int) {
@@ -40,8 +40,8 @@ func pyramid(images Images) []Images {
 	return append(out, current)
 }
 
-// mirror reflects a position outside 0..size-1 at the pixel on the border.
-func mirror(i, size int) int {
+// reflectIndex reflects a position outside 0..size-1 at the pixel on the border.
+func reflectIndex(i, size int) int {
 	switch {
 	case i < 0:
 		return -i
@@ -58,7 +58,7 @@ func downsample(dst, src []float32, size, channels int) {
 	for y := range half {
 		clear(row)
 		for k, t := range taps {
-			from := src[mirror(2*y+k-2, size)*line:][:line]
+			from := src[reflectIndex(2*y+k-2, size)*line:][:line]
 			for i, v := range from {
 				row[i] += t * v
 			}
@@ -67,7 +67,7 @@ func downsample(dst, src []float32, size, channels int) {
 			for c := range channels {
 				sum := float32(0)
 				for k, t := range taps {
-					sum += t * row[mirror(2*x+k-2, size)*channels+c]
+					sum += t * row[reflectIndex(2*x+k-2, size)*channels+c]
 				}
 				dst[(y*half+x)*channels+c] = sum
 			}
@@ -83,7 +83,7 @@ func upsample(dst, src []float32, size, channels int) {
 	for y := range double {
 		clear(row)
 		for k, t := range taps {
-			if from := mirror(y+k-2, double); from%2 == 0 {
+			if from := reflectIndex(y+k-2, double); from%2 == 0 {
 				for i, v := range src[from/2*line:][:line] {
 					row[i] += 2 * t * v
 				}
@@ -93,7 +93,7 @@ func upsample(dst, src []float32, size, channels int) {
 			for c := range channels {
 				sum := float32(0)
 				for k, t := range taps {
-					if from := mirror(x+k-2, double); from%2 == 0 {
+					if from := reflectIndex(x+k-2, double); from%2 == 0 {
 						sum += 2 * t * row[from/2*channels+c]
 					}
 				}

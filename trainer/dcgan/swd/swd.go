@@ -16,15 +16,15 @@ type Images struct {
 	Size, Channels int
 }
 
-func (s Images) imageLen() int           { return s.Size * s.Size * s.Channels }
-func (s Images) count() int              { return len(s.Pixels) / s.imageLen() }
-func (s Images) image(i int) []float32   { return s.Pixels[i*s.imageLen() : (i+1)*s.imageLen()] }
-func (s Images) at(x, y int) (index int) { return (y*s.Size + x) * s.Channels }
+func (s Images) imageLen() int                   { return s.Size * s.Size * s.Channels }
+func (s Images) count() int                      { return len(s.Pixels) / s.imageLen() }
+func (s Images) image(i int) []float32           { return s.Pixels[i*s.imageLen() : (i+1)*s.imageLen()] }
+func (s Images) pixelIndex(x, y int) (index int) { return (y*s.Size + x) * s.Channels }
 
 func (s Images) check() error {
 	switch {
-	case s.Channels < 1 || s.Size < patch:
-		return fmt.Errorf("images of %d×%d with %d channels: want at least %d×%d and 1 channel", s.Size, s.Size, s.Channels, patch, patch)
+	case s.Channels < 1 || s.Size < patchSize:
+		return fmt.Errorf("images of %d×%d with %d channels: want at least %d×%d and 1 channel", s.Size, s.Size, s.Channels, patchSize, patchSize)
 	case len(s.Pixels) == 0 || len(s.Pixels)%s.imageLen() != 0:
 		return fmt.Errorf("%d values are not a multiple of an image of %d×%d with %d channels", len(s.Pixels), s.Size, s.Size, s.Channels)
 	}
@@ -55,8 +55,8 @@ func Mean(levels []Level) float64 {
 	return sum / float64(len(levels))
 }
 
-// patch is the height and width of a descriptor.
-const patch = 7
+// patchSize is the height and width of a descriptor.
+const patchSize = 7
 
 // Reference is a prepared set of images with which other sets are compared. It is safe
 // for concurrent use.
@@ -93,7 +93,7 @@ func (r *Reference) Distance(images Images) ([]Level, error) {
 			r.images, r.size, r.size, r.channels)
 	}
 	var out []Level
-	sizes := levels(r.size)
+	sizes := levelSizes(r.size)
 	for l, projections := range r.project(images) {
 		sum := 0.0
 		for i, v := range projections {
@@ -114,10 +114,10 @@ const (
 // pyramid. They are in one sorted row for each direction.
 func (r *Reference) project(images Images) [][]float32 {
 	var out [][]float32
-	directions := r.directions()
-	width := patch * patch * r.channels
-	for _, level := range pyramid(images) {
-		descriptors := r.descriptors(level)
+	directions := r.randomDirections()
+	width := patchSize * patchSize * r.channels
+	for _, level := range laplacianPyramid(images) {
+		descriptors := r.samplePatches(level)
 		normalise(descriptors, r.channels)
 		count := len(descriptors) / width
 		rows := make([]float32, r.options.Directions*count)
@@ -128,9 +128,9 @@ func (r *Reference) project(images Images) [][]float32 {
 	return out
 }
 
-// directions returns random unit vectors, one in each row.
-func (r *Reference) directions() []float32 {
-	width := patch * patch * r.channels
+// randomDirections returns random unit vectors, one in each row.
+func (r *Reference) randomDirections() []float32 {
+	width := patchSize * patchSize * r.channels
 	d := make([]float32, r.options.Directions*width)
 	nn.Normal(1)(d, nn.NewRand(r.options.Seed, purposeDirections))
 	for at := 0; at < len(d); at += width {
@@ -140,18 +140,18 @@ func (r *Reference) directions() []float32 {
 	return d
 }
 
-// descriptors returns patches of a level at random places, one in each row.
-func (r *Reference) descriptors(level Images) []float32 {
-	line := patch * r.channels
-	width := patch * line
+// samplePatches returns patches of a level at random places, one in each row.
+func (r *Reference) samplePatches(level Images) []float32 {
+	line := patchSize * r.channels
+	width := patchSize * line
 	out := make([]float32, level.count()*r.options.Patches*width)
 	for i := range level.count() {
 		random, image := nn.NewRand(r.options.Seed, purposePlaces, uint64(level.Size), uint64(i)), level.image(i)
 		for p := range r.options.Patches {
-			x, y := random.Intn(level.Size-patch+1), random.Intn(level.Size-patch+1)
+			x, y := random.Intn(level.Size-patchSize+1), random.Intn(level.Size-patchSize+1)
 			row := out[(i*r.options.Patches+p)*width:]
-			for dy := range patch {
-				copy(row[dy*line:(dy+1)*line], image[level.at(x, y+dy):])
+			for dy := range patchSize {
+				copy(row[dy*line:(dy+1)*line], image[level.pixelIndex(x, y+dy):])
 			}
 		}
 	}

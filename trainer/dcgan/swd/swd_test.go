@@ -26,7 +26,7 @@ func pictures(n int, seed uint64) Images {
 				for y := range testSize {
 					for x := range testSize {
 						dx, dy := (float64(x)-cx)/radius, (float64(y)-cy)/radius
-						image[s.at(x, y)+c] += float32(height * math.Exp(-dx*dx-dy*dy))
+						image[s.pixelIndex(x, y)+c] += float32(height * math.Exp(-dx*dx-dy*dy))
 					}
 				}
 			}
@@ -57,9 +57,9 @@ func blurred(s Images, times int) Images {
 					for c := range s.Channels {
 						sum := float32(0)
 						for _, d := range [][2]int{{0, 0}, {1, 0}, {-1, 0}, {0, 1}, {0, -1}} {
-							sum += s.image(i)[s.at(mirror(x+d[0], s.Size), mirror(y+d[1], s.Size))+c]
+							sum += s.image(i)[s.pixelIndex(reflectIndex(x+d[0], s.Size), reflectIndex(y+d[1], s.Size))+c]
 						}
-						out.image(i)[s.at(x, y)+c] = sum / 5
+						out.image(i)[s.pixelIndex(x, y)+c] = sum / 5
 					}
 				}
 			}
@@ -134,7 +134,7 @@ func TestPyramidOfConstantImage(t *testing.T) {
 	for i := range s.Pixels {
 		s.Pixels[i] = 3
 	}
-	p := pyramid(s)
+	p := laplacianPyramid(s)
 	if len(p) != 3 {
 		t.Fatalf("%d levels, want 64, 32 and 16", len(p))
 	}

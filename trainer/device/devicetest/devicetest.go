@@ -126,33 +126,33 @@ func Compare(t *testing.T, d nn.Device, build func(n *nn.Net) Net, fill func(p *
 
 // Difference returns the largest difference between elements, relative to the largest element of want.
 func Difference(got, want []float32) float64 {
-	var most, size float64
+	var maxDiff, size float64
 	for i, w := range want {
 		e := math.Abs(float64(got[i]) - float64(w))
 		if math.IsNaN(e) {
 			return e
 		}
-		most, size = max(most, e), max(size, math.Abs(float64(w)))
+		maxDiff, size = max(maxDiff, e), max(size, math.Abs(float64(w)))
 	}
-	if most == 0 {
+	if maxDiff == 0 {
 		return 0
 	}
-	return most / size
+	return maxDiff / size
 }
 
 // Near compares numbers that were computed in a lower precision with the same numbers in a higher precision. The largest
 // difference must be between least and most: if it is smaller, nothing was rounded.
-func Near(t *testing.T, got, want []float64, least, most float64) {
+func Near(t *testing.T, got, want []float64, minError, maxError float64) {
 	t.Helper()
 	largest := 0.0
 	for i, w := range want {
 		e := math.Abs(got[i] - w)
-		if !(e <= most) {
-			t.Errorf("number %d is %v, want %v ± %v", i, got[i], w, most)
+		if !(e <= maxError) {
+			t.Errorf("number %d is %v, want %v ± %v", i, got[i], w, maxError)
 		}
 		largest = max(largest, e)
 	}
-	if largest < least {
+	if largest < minError {
 		t.Errorf("the numbers are the same but for %g: nothing was rounded", largest)
 	}
 	t.Logf("they differ by up to %.2g", largest)

@@ -31,8 +31,8 @@ func TestPTX(t *testing.T) {
 	if os.Getenv("SWATH_DEVICE_TESTS") == "" {
 		t.Skip("set SWATH_DEVICE_TESTS to compile the kernels by NVIDIA's compiler, which comes from PyPI")
 	}
-	folder := t.TempDir()
-	build := exec.Command("./build.sh", folder, "--assemble")
+	outDir := t.TempDir()
+	build := exec.Command("./build.sh", outDir, "--assemble")
 	out, err := build.CombinedOutput()
 	if build.ProcessState != nil && build.ProcessState.ExitCode() == 3 {
 		t.Skipf("%s", out)
@@ -45,7 +45,7 @@ func TestPTX(t *testing.T) {
 		t.Fatal(err)
 	}
 	for capability, committed := range all {
-		packed, err := os.ReadFile(filepath.Join(folder, fmt.Sprintf("ptx-%d.gz", capability)))
+		packed, err := os.ReadFile(filepath.Join(outDir, fmt.Sprintf("ptx-%d.gz", capability)))
 		if err != nil {
 			t.Fatal(err)
 		}

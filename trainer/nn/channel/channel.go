@@ -27,8 +27,8 @@ type set struct {
 	input     func(dx, x, dy []float32, rows int, mean, gain, shift, offset, tilt []float32, slope float32)
 }
 
-// active returns the implementation that goes with the kernel set in use.
-func active() *set {
+// activeSet returns the implementation that goes with the kernel set in use.
+func activeSet() *set {
 	if s, ok := assembly[kernel.Kernel()]; ok {
 		return s
 	}
@@ -40,7 +40,7 @@ func Leaky(y, x []float32, slope float32) {
 	if len(y) != len(x) {
 		panic(fmt.Sprintf("channel.Leaky: slices of different lengths %d and %d", len(y), len(x)))
 	}
-	active().leaky(y, x, slope)
+	activeSet().leaky(y, x, slope)
 }
 
 // LeakyGrad sets dx[i] = dy[i] where y[i] > 0, else slope·dy[i]: the gradient through
@@ -49,7 +49,7 @@ func LeakyGrad(dx, dy, y []float32, slope float32) {
 	if len(dx) != len(y) || len(dy) != len(y) {
 		panic(fmt.Sprintf("channel.LeakyGrad: slices of different lengths %d, %d and %d", len(dx), len(dy), len(y)))
 	}
-	active().leakyGrad(dx, dy, y, slope)
+	activeSet().leakyGrad(dx, dy, y, slope)
 }
 
 // Norm is the function
@@ -62,8 +62,8 @@ type Norm struct {
 	Slope             float32 // 1: no activation; 0: ReLU
 }
 
-// rows is how many rows x has; the other matrices must be as long.
-func (n *Norm) rows(x []float32, others ...[]float32) int {
+// rowCount is how many rows x has; the other matrices must be as long.
+func (n *Norm) rowCount(x []float32, others ...[]float32) int {
 	c := len(n.Mean)
 	if c == 0 || len(n.Gain) != c || len(n.Shift) != c || len(x)%c != 0 {
 		panic(fmt.Sprintf("channel.Norm: %d elements in rows of %d, %d and %d channels", len(x), c, len(n.Gain), len(n.Shift)))
@@ -76,7 +76,7 @@ func (n *Norm) rows(x []float32, others ...[]float32) int {
 	return len(x) / c
 }
 
-func (n *Norm) channels(vectors ...[]float32) {
+func (n *Norm) checkChannelCount(vectors ...[]float32) {
 	for _, v := range vectors {
 		if len(v) != len(n.Mean) {
 			panic(fmt.Sprintf("channel.Norm: a vector of %d elements for %d channels", len(v), len(n.Mean)))
@@ -86,21 +86,21 @@ func (n *Norm) channels(vectors ...[]float32) {
 
 // Apply sets y to the function of x.
 func (n *Norm) Apply(y, x []float32) {
-	rows := n.rows(x, y)
-	active().apply(y, x, rows, n.Mean, n.Gain, n.Shift, n.Slope)
+	rows := n.rowCount(x, y)
+	activeSet().apply(y, x, rows, n.Mean, n.Gain, n.Shift, n.Slope)
 }
 
 // Sum adds to each channel's element of g and gx the sums over the rows of dt and of
 // dt·(x - mean), where dt is the gradient at t for the gradient dy of the result.
 func (n *Norm) Sum(g, gx, x, dy []float32) {
-	rows := n.rows(x, dy)
-	n.channels(g, gx)
-	active().sum(g, gx, x, dy, rows, n.Mean, n.Gain, n.Shift, n.Slope)
+	rows := n.rowCount(x, dy)
+	n.checkChannelCount(g, gx)
+	activeSet().sum(g, gx, x, dy, rows, n.Mean, n.Gain, n.Shift, n.Slope)
 }
 
 // Input sets dx = gain·dt - (offset + tilt·(x - mean)), for dt as in [Norm.Sum].
 func (n *Norm) Input(dx, x, dy, offset, tilt []float32) {
-	rows := n.rows(x, dx, dy)
-	n.channels(offset, tilt)
-	active().input(dx, x, dy, rows, n.Mean, n.Gain, n.Shift, offset, tilt, n.Slope)
+	rows := n.rowCount(x, dx, dy)
+	n.checkChannelCount(offset, tilt)
+	activeSet().input(dx, x, dy, rows, n.Mean, n.Gain, n.Shift, offset, tilt, n.Slope)
 }

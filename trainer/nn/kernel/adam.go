@@ -32,7 +32,7 @@ const (
 // with the bias corrections computed in float64. From the same m and v, one step's error is ≤ 1e-6 of the two terms
 // in parentheses plus half a unit in the last place of w.
 func Adam(w, m, v, g []float32, lr, beta1, beta2, eps, weightDecay float32, step int) {
-	sameLen("Adam", len(w), len(m), len(v), len(g))
+	checkSameLength("Adam", len(w), len(m), len(v), len(g))
 	if step < 1 {
 		panic(fmt.Sprintf("kernel.Adam: step %d; steps count from 1", step))
 	}

@@ -13,7 +13,7 @@ func AdamProduct(w, m, v []float32, ld, rows, cols, k int, a []float32, lda int,
 	if rows < 1 || cols < 1 || k < 1 {
 		panic(fmt.Sprintf("kernel.AdamProduct: sizes rows=%d cols=%d k=%d", rows, cols, k))
 	}
-	sameLen("AdamProduct", len(w), len(m), len(v))
+	checkSameLength("AdamProduct", len(w), len(m), len(v))
 	p := product{transA: true, m: rows, n: cols, k: k, alpha: 1, a: a, lda: lda, b: b, ldb: ldb, c: w, ldc: ld}
 	p.check()
 	countProduct(rows, cols, k)

@@ -12,9 +12,9 @@ func Attention(y, qkv []float32, tokens, heads, width int) {
 	h := newHeads("Attention", len(y), len(qkv), tokens, heads, width)
 	countProduct(h.batch*heads*tokens, tokens, 2*width)
 	attention := active.Load().attention
-	h.each(func(image, i int) {
-		head, at := h.head(qkv, image, i), h.output(image, i)
-		head.ahead[0], head.ahead[1] = h.part(qkv, image, i), h.part(y, image, i)
+	h.eachHead(func(image, i int) {
+		head, at := h.head(qkv, image, i), h.outputOffset(image, i)
+		head.prefetch[0], head.prefetch[1] = h.prefetchRegion(qkv, image, i), h.prefetchRegion(y, image, i)
 		attention(&head, y[at:], h.dim)
 	})
 }
@@ -22,14 +22,14 @@ func Attention(y, qkv []float32, tokens, heads, width int) {
 // AttentionGrad sets dqkv to the gradient at qkv of [Attention], for the gradient dy at its result. It computes P again
 // instead of keeping it. In a network of many tokens, P of all heads takes more memory than everything else together.
 func AttentionGrad(dqkv, dy, qkv []float32, tokens, heads, width int) {
-	sameLen("AttentionGrad", len(dqkv), len(qkv))
+	checkSameLength("AttentionGrad", len(dqkv), len(qkv))
 	h := newHeads("AttentionGrad", len(dy), len(qkv), tokens, heads, width)
 	countProduct(h.batch*heads*tokens, tokens, 4*width)
 	grad := active.Load().attentionGrad
-	h.each(func(image, i int) {
-		head, at := h.head(qkv, image, i), h.output(image, i)
-		head.ahead = [3][]float32{h.part(qkv, image, i), h.part(dy, image, i), h.part(dqkv, image, i)}
-		q := h.queries(image, i)
+	h.eachHead(func(image, i int) {
+		head, at := h.head(qkv, image, i), h.outputOffset(image, i)
+		head.prefetch = [3][]float32{h.prefetchRegion(qkv, image, i), h.prefetchRegion(dy, image, i), h.prefetchRegion(dqkv, image, i)}
+		q := h.queryOffset(image, i)
 		grad(&head, dqkv[q:], dqkv[q+h.dim:], dqkv[q+2*h.dim:], dy[at:], h.dim)
 	})
 }
@@ -44,9 +44,9 @@ func newHeads(name string, outputs, inputs, tokens, n, width int) heads {
 	return heads{outputs / (tokens * n * width), tokens, n, width, n * width}
 }
 
-// each calls f for every head of every image. Heads of an image share cache lines, so one goroutine takes them all, unless
+// eachHead calls f for every head of every image. Heads of an image share cache lines, so one goroutine takes them all, unless
 // there are few images.
-func (h *heads) each(f func(image, head int)) {
+func (h *heads) eachHead(f func(image, head int)) {
 	grain := h.heads
 	if h.batch < 4*Threads() {
 		grain = 1
@@ -58,13 +58,13 @@ func (h *heads) each(f func(image, head int)) {
 	})
 }
 
-// queries returns where the queries of a head begin in qkv, and output where its output does in y.
-func (h *heads) queries(image, head int) int { return image*h.tokens*3*h.dim + head*h.width }
-func (h *heads) output(image, head int) int  { return image*h.tokens*h.dim + head*h.width }
+// queryOffset returns where the queries of a head begin in qkv, and output where its output does in y.
+func (h *heads) queryOffset(image, head int) int  { return image*h.tokens*3*h.dim + head*h.width }
+func (h *heads) outputOffset(image, head int) int { return image*h.tokens*h.dim + head*h.width }
 
-// part returns the memory that a head prefetches, from the image that most likely comes next on its goroutine. Each head
+// prefetchRegion returns the memory that a head prefetches, from the image that most likely comes next on its goroutine. Each head
 // of an image prefetches another part.
-func (h *heads) part(x []float32, image, head int) []float32 {
+func (h *heads) prefetchRegion(x []float32, image, head int) []float32 {
 	size := len(x) / h.batch
 	return x[min(image+Threads(), h.batch-1)*size+head*size/h.heads:]
 }
@@ -75,11 +75,11 @@ type head struct {
 	q, k, v       []float32 // a row for each token, ld apart
 	ld            int
 	scale         float32
-	ahead         [3][]float32
+	prefetch      [3][]float32
 }
 
 func (h *heads) head(qkv []float32, image, i int) head {
-	q := h.queries(image, i)
+	q := h.queryOffset(image, i)
 	return head{tokens: h.tokens, width: h.width, q: qkv[q:], k: qkv[q+h.dim:], v: qkv[q+2*h.dim:], ld: 3 * h.dim,
 		scale: float32(1 / math.Sqrt(float64(h.width)))}
 }

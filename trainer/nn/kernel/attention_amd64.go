@@ -1,11 +1,11 @@
 package kernel
 
-// fused computes an attention head in one pass, while all of it is in the nearest caches. A general product spends as long
+// fusedAttention computes an attention head in one pass, while all of it is in the nearest caches. A general product spends as long
 // on packing and on the edges of its tiles as on such small matrices themselves.
 //
 // The scores lie transposed, a row for each key and a lane for each query: a softmax then needs no sums across a vector, and
 // every product reads its matrices in place.
-type fused struct {
+type fusedAttention struct {
 	lanes    int
 	packCols func(dst *float32, ds int, src *float32, ld, k, n int)
 	widths   []fusedWidth // widths[v-1] is for v vectors
@@ -24,13 +24,13 @@ type narrowTile struct {
 	product func(m, k int, a *float32, rs, ks int, b *float32, bs, cols int, c *float32, ldc int, ahead *float32, stride int)
 }
 
-// stride returns how far apart the rows of the scores of n queries are: an odd number of vectors, so that they fall on all
+// scoreStride returns how far apart the rows of the scores of n queries are: an odd number of vectors, so that they fall on all
 // sets of a cache.
-func (f *fused) stride(n int) int { return (ceilDiv(n, f.lanes) | 1) * f.lanes }
+func (f *fusedAttention) scoreStride(n int) int { return (ceilDiv(n, f.lanes) | 1) * f.lanes }
 
-// blocks calls do for blocks of n columns, with the functions for the block's width.
-func (f *fused) blocks(n int, do func(w *fusedWidth, from, cols int)) {
-	step := balance(ceilDiv(n, f.lanes), len(f.widths)) * f.lanes
+// eachColumnBlock calls do for blocks of n columns, with the functions for the block's width.
+func (f *fusedAttention) eachColumnBlock(n int, do func(w *fusedWidth, from, cols int)) {
+	step := balancedPartSize(ceilDiv(n, f.lanes), len(f.widths)) * f.lanes
 	for j := 0; j < n; j += step {
 		cols := min(step, n-j)
 		do(&f.widths[ceilDiv(cols, f.lanes)-1], j, cols)
@@ -38,8 +38,8 @@ func (f *fused) blocks(n int, do func(w *fusedWidth, from, cols int)) {
 }
 
 // product sets C, m×n, to A·B, with A[r,l] at a[r·rs+l·ks], and fetches from ahead meanwhile.
-func (f *fused) product(m, n, k int, a []float32, rs, ks int, b []float32, bs int, c []float32, ldc int, ahead []float32) {
-	f.blocks(n, func(w *fusedWidth, j, cols int) {
+func (f *fusedAttention) product(m, n, k int, a []float32, rs, ks int, b []float32, bs int, c []float32, ldc int, ahead []float32) {
+	f.eachColumnBlock(n, func(w *fusedWidth, j, cols int) {
 		done := 0
 		rows := func(t narrowTile, from, n int) {
 			fetch, stride := &b[j], 0
@@ -64,44 +64,44 @@ func (f *fused) product(m, n, k int, a []float32, rs, ks int, b []float32, bs in
 	})
 }
 
-// transposed sets dst, width rows that are ld apart, to the transpose of x. It fills each row with zeros up to a whole vector.
-func (f *fused) transposed(dst []float32, ld int, h *head, x []float32, ldx int) {
+// transpose sets dst, width rows that are ld apart, to the transpose of x. It fills each row with zeros up to a whole vector.
+func (f *fusedAttention) transpose(dst []float32, ld int, h *head, x []float32, ldx int) {
 	for t := 0; t < h.tokens; t += f.lanes {
 		f.packCols(&dst[t], ld, &x[t*ldx], ldx, h.width, min(f.lanes, h.tokens-t))
 	}
 }
 
 // scores sets s, a row of ld for each key, to keys·queriesᵀ. qt has room for the transposed queries.
-func (f *fused) scores(s []float32, ld int, h *head, keys, queries []float32, ldq int, qt, ahead []float32) {
-	f.transposed(qt, ld, h, queries, ldq)
+func (f *fusedAttention) scores(s []float32, ld int, h *head, keys, queries []float32, ldq int, qt, ahead []float32) {
+	f.transpose(qt, ld, h, queries, ldq)
 	f.product(h.tokens, ceilDiv(h.tokens, f.lanes)*f.lanes, h.width, keys, h.ld, 1, qt, ld, s, ld, ahead)
 }
 
 // probabilities sets p to the softmax over the keys.
-func (f *fused) probabilities(p []float32, ld int, h *head, qt []float32) {
-	f.scores(p, ld, h, h.k, h.q, h.ld, qt, h.ahead[0])
-	f.blocks(h.tokens, func(w *fusedWidth, j, _ int) { w.softmax(&p[j], h.tokens, ld, h.scale) })
+func (f *fusedAttention) probabilities(p []float32, ld int, h *head, qt []float32) {
+	f.scores(p, ld, h, h.k, h.q, h.ld, qt, h.prefetch[0])
+	f.eachColumnBlock(h.tokens, func(w *fusedWidth, j, _ int) { w.softmax(&p[j], h.tokens, ld, h.scale) })
 }
 
-func (f *fused) attention(h *head, y []float32, ldy int) {
-	t, ld := h.tokens, f.stride(h.tokens)
+func (f *fusedAttention) attention(h *head, y []float32, ldy int) {
+	t, ld := h.tokens, f.scoreStride(h.tokens)
 	buf := getScratch((t + h.width) * ld)
 	defer buf.put()
 	p, qt := buf.x, buf.x[t*ld:]
 	f.probabilities(p, ld, h, qt)
-	f.product(t, h.width, t, p, 1, ld, h.v, h.ld, y, ldy, h.ahead[1])
+	f.product(t, h.width, t, p, 1, ld, h.v, h.ld, y, ldy, h.prefetch[1])
 }
 
 // attentionGrad computes what attentionGradPortable does.
-func (f *fused) attentionGrad(h *head, dq, dk, dv, dy []float32, ldy int) {
-	t, ld := h.tokens, f.stride(h.tokens)
+func (f *fusedAttention) attentionGrad(h *head, dq, dk, dv, dy []float32, ldy int) {
+	t, ld := h.tokens, f.scoreStride(h.tokens)
 	buf := getScratch((2*t + h.width) * ld)
 	defer buf.put()
 	p, s, qt := buf.x, buf.x[t*ld:], buf.x[2*t*ld:]
 	f.probabilities(p, ld, h, qt)
-	f.product(t, h.width, t, p, ld, 1, dy, ldy, dv, h.ld, h.ahead[1])
-	f.scores(s, ld, h, h.v, dy, ldy, qt, h.ahead[2])
-	f.blocks(t, func(w *fusedWidth, j, _ int) { w.softmaxGrad(&s[j], &p[j], t, ld, h.scale) })
+	f.product(t, h.width, t, p, ld, 1, dy, ldy, dv, h.ld, h.prefetch[1])
+	f.scores(s, ld, h, h.v, dy, ldy, qt, h.prefetch[2])
+	f.eachColumnBlock(t, func(w *fusedWidth, j, _ int) { w.softmaxGrad(&s[j], &p[j], t, ld, h.scale) })
 	f.product(t, h.width, t, s, 1, ld, h.k, h.ld, dq, h.ld, nil)
 	f.product(t, h.width, t, s, ld, 1, h.q, h.ld, dk, h.ld, nil)
 }

@@ -25,12 +25,12 @@ const (
 	fetchLines = 4
 )
 
-// withTiles returns the kernel set with products in bf16.
-func (s *set) withTiles() *set {
+// withAMXProducts returns the kernel set with products in bf16.
+func (s *set) withAMXProducts() *set {
 	b := *s
-	b.products, b.adamProduct = s, nil
+	b.float32Set, b.adamProduct = s, nil
 	b.gemm = func(p product, threads int) {
-		if p.inBF16() {
+		if p.usesBF16() {
 			p.gemmTiles(threads, tilePanel)
 			return
 		}
@@ -49,28 +49,28 @@ func (p *product) gemmTiles(threads, panel int) {
 	if p.m*p.n*p.k < 4*serialWork {
 		threads = 1
 	}
-	rows, cols := cut(p.m, p.n, threads)
+	rows, cols := partSizePerThread(p.m, p.n, threads)
 	across, done := ceilDiv(p.n, cols), p.done
 	if across > 1 {
 		done = nil
 	}
 	parallel(threads, ceilDiv(p.m, rows)*across, 1, func(task, _ int) {
 		i, j := task/across*rows, task%across*cols
-		q := p.sub(i, min(rows, p.m-i), j, min(cols, p.n-j), 0, p.k)
-		q.inTiles(panel, func(lo, hi int) {
+		q := p.subproduct(i, min(rows, p.m-i), j, min(cols, p.n-j), 0, p.k)
+		q.gemmTilesSerial(panel, func(lo, hi int) {
 			if done != nil {
 				done(i+lo, i+hi)
 			}
 		})
 	})
 	if across > 1 {
-		p.finish(threads)
+		p.reportAllRowsDone(threads)
 	}
 }
 
-// cut returns the size of the parts of C, m×n, that threads take one by one. Each thread packs for itself the rows of A
+// partSizePerThread returns the size of the parts of C, m×n, that threads take one by one. Each thread packs for itself the rows of A
 // and the columns of B that its part needs. The longer side is cut, so that these are few.
-func cut(m, n, threads int) (rows, cols int) {
+func partSizePerThread(m, n, threads int) (rows, cols int) {
 	const unit = 2 * tileSide
 	rows, cols = m, n
 	for threads > 1 && ceilDiv(m, rows)*ceilDiv(n, cols) < 2*threads && max(rows, cols) > unit {
@@ -83,8 +83,8 @@ func cut(m, n, threads int) (rows, cols int) {
 	return rows, cols
 }
 
-// inTiles computes p on this goroutine, and calls done for rows that are computed.
-func (p *product) inTiles(panel int, done func(lo, hi int)) {
+// gemmTilesSerial computes p on this goroutine, and calls done for rows that are computed.
+func (p *product) gemmTilesSerial(panel int, done func(lo, hi int)) {
 	strips := ceilDiv(p.n, tileSide)
 	depth := min(ceilDiv(p.k, tileTerms), max(tileDepth, panel/(strips*tileSide*tileTerms))) * tileTerms
 	strip := stripLen(depth)
@@ -93,10 +93,10 @@ func (p *product) inTiles(panel int, done func(lo, hi int)) {
 	b, a := buf.x[:strips*strip], buf.x[strips*strip:]
 	for l := 0; l < p.k; l += depth {
 		k := min(depth, p.k-l)
-		q := p.sub(0, p.m, 0, p.n, l, k)
+		q := p.subproduct(0, p.m, 0, p.n, l, k)
 		tilesOfB.pack(b, strip, q.transB, k, q.n, q.b, q.ldb)
 		for i := 0; i < p.m; i += tileRows {
-			r := q.sub(i, min(tileRows, p.m-i), 0, p.n, 0, k)
+			r := q.subproduct(i, min(tileRows, p.m-i), 0, p.n, 0, k)
 			tilesOfA.pack(a, strip, !r.transA, k, r.m, r.a, r.lda)
 			var next []float32
 			if i+tileRows < p.m && !r.transA {
@@ -113,28 +113,28 @@ func (p *product) inTiles(panel int, done func(lo, hi int)) {
 // stripLen is the distance between strips of k terms, in words.
 func stripLen(k int) int { return ceilDiv(k, tileTerms)*tileWords + stripPad }
 
-// packing has the functions that pack a matrix into tiles: along if the terms of a row or column lie side by side, and
+// tilePacker has the functions that pack a matrix into tiles: along if the terms of a row or column lie side by side, and
 // across if they are ld apart.
-type packing struct {
-	along  func(dst *float32, src *float32, ld, k, n int)
-	across func(dst *float32, ss int, src *float32, ld, k, n int)
+type tilePacker struct {
+	packContiguous func(dst *float32, src *float32, ld, k, n int)
+	packStrided    func(dst *float32, ss int, src *float32, ld, k, n int)
 }
 
 var (
-	tilesOfA = packing{packRowsOfA, packColsOfA}
-	tilesOfB = packing{packRowsOfB, packColsOfB}
+	tilesOfA = tilePacker{packRowsOfA, packColsOfA}
+	tilesOfB = tilePacker{packRowsOfB, packColsOfB}
 )
 
 // pack packs n rows or columns into strips, with k terms each.
-func (x packing) pack(dst []float32, strip int, along bool, k, n int, src []float32, ld int) {
+func (x tilePacker) pack(dst []float32, strip int, along bool, k, n int, src []float32, ld int) {
 	if along {
 		for j := 0; j < n; j += tileSide {
-			x.along(&dst[j/tileSide*strip], &src[j*ld], ld, k, min(tileSide, n-j))
+			x.packContiguous(&dst[j/tileSide*strip], &src[j*ld], ld, k, min(tileSide, n-j))
 		}
 		return
 	}
 	for l := 0; l < k; l += tileTerms {
-		x.across(&dst[l/tileTerms*tileWords], 4*strip, &src[l*ld], ld, min(tileTerms, k-l), n)
+		x.packStrided(&dst[l/tileTerms*tileWords], 4*strip, &src[l*ld], ld, min(tileTerms, k-l), n)
 	}
 }
 
@@ -149,19 +149,19 @@ func multiplyTiles(m, n, k int, a []float32, as int, b []float32, bs int, c []fl
 			rows := min(side, m-i)
 			ai := &a[i/tileSide*as+at]
 			if whole > 0 {
-				next = tiles(rows, side, steps, ai, 4*as, &b[at], 4*bs, &c[i*ldc], ldc, whole/side, add, next)
+				next = multiplyTileBlocks(rows, side, steps, ai, 4*as, &b[at], 4*bs, &c[i*ldc], ldc, whole/side, add, next)
 			}
 			if whole < n {
-				next = tiles(rows, n-whole, steps, ai, 4*as, &b[whole/tileSide*bs+at], 4*bs, &c[i*ldc+whole], ldc, 1, add, next)
+				next = multiplyTileBlocks(rows, n-whole, steps, ai, 4*as, &b[whole/tileSide*bs+at], 4*bs, &c[i*ldc+whole], ldc, 1, add, next)
 			}
 		}
 		add = true
 	}
 }
 
-// tiles computes blocks of rows×cols of C side by side, each of at most two tiles each way. It returns the part of next
+// multiplyTileBlocks computes blocks of rows×cols of C side by side, each of at most two tiles each way. It returns the part of next
 // that it has not prefetched.
-func tiles(rows, cols, steps int, a *float32, as int, b *float32, bs int, c *float32, ldc, blocks int, add bool, next []float32) []float32 {
+func multiplyTileBlocks(rows, cols, steps int, a *float32, as int, b *float32, bs int, c *float32, ldc, blocks int, add bool, next []float32) []float32 {
 	sizes := tileSizes(rows, cols)
 	ahead, end := c, c
 	if len(next) > 0 {

@@ -31,10 +31,10 @@ var (
 	}
 	// withBF16 returns a kernel set with its products in bf16.
 	withBF16 = func(s *set) (*set, error) {
-		if err := askForTiles(); err != nil {
+		if err := requestAMXPermission(); err != nil {
 			return nil, err
 		}
-		return s.withTiles(), nil
+		return s.withAMXProducts(), nil
 	}
 )
 
@@ -50,9 +50,9 @@ var lacksAMX = sync.OnceValue(func() error {
 	return nil
 })
 
-// askForTiles makes the kernel save and restore the tiles when it switches threads or delivers a signal. This holds for
+// requestAMXPermission makes the kernel save and restore the tiles when it switches threads or delivers a signal. This holds for
 // every thread of the process, also for threads that start later.
-var askForTiles = sync.OnceValue(func() error {
+var requestAMXPermission = sync.OnceValue(func() error {
 	if err := archPrctl(archReqXCompPerm, xfeatureTileData); err != nil {
 		return fmt.Errorf("asking the kernel for AMX's tiles: %w", err)
 	}

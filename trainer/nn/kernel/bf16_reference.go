@@ -10,24 +10,24 @@ func init() {
 	lacksBF16 = func(*set) error { return nil }
 	withBF16 = func(s *set) (*set, error) {
 		b := *s
-		b.products = s
+		b.float32Set = s
 		b.gemm = func(p product, threads int) {
-			if p.inBF16() {
-				p.a, p.b = rounded(p.a), rounded(p.b)
+			if p.usesBF16() {
+				p.a, p.b = roundToBF16(p.a), roundToBF16(p.b)
 			}
 			s.gemm(p, threads)
 		}
 		b.packB = func(dst []float32, transB bool, k, n, lo, hi int, x []float32, ldb int) {
-			s.packB(dst, transB, k, n, lo, hi, rounded(x), ldb)
+			s.packB(dst, transB, k, n, lo, hi, roundToBF16(x), ldb)
 		}
 		b.gemmPacked = func(m, n, k int, a []float32, lda int, x []float32, c []float32, ldc int) {
-			s.gemmPacked(m, n, k, rounded(a[:(m-1)*lda+k]), lda, x, c, ldc)
+			s.gemmPacked(m, n, k, roundToBF16(a[:(m-1)*lda+k]), lda, x, c, ldc)
 		}
 		return &b, nil
 	}
 }
 
-func rounded(x []float32) []float32 {
+func roundToBF16(x []float32) []float32 {
 	y := make([]float32, len(x))
 	for i, v := range x {
 		b := math.Float32bits(v)

@@ -51,7 +51,7 @@ func TestGemmInBF16(t *testing.T) {
 		sizes = sizes[:1]
 	}
 	productsInBF16(t, sizes, func(p *product) []float32 {
-		if !p.inBF16() {
+		if !p.usesBF16() {
 			t.Fatal("it is computed in float32")
 		}
 		return p.run()

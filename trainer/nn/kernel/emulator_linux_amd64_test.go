@@ -23,7 +23,7 @@ import (
 func init() {
 	if emulated {
 		lacksAMX = func() error { return nil }
-		askForTiles = func() error { return nil }
+		requestAMXPermission = func() error { return nil }
 	}
 }
 

@@ -50,7 +50,7 @@ func gemm(threads int, p product) {
 	}
 	if p.k == 0 || p.alpha == 0 {
 		p.scaleC()
-		p.finish(threads)
+		p.reportAllRowsDone(threads)
 		return
 	}
 	countProduct(p.m, p.n, p.k)
@@ -60,8 +60,8 @@ func gemm(threads int, p product) {
 // doneRows is how many rows of C one call of done gets if done is called only after the whole product.
 const doneRows = 64
 
-// finish calls done for all rows.
-func (p *product) finish(threads int) {
+// reportAllRowsDone calls done for all rows.
+func (p *product) reportAllRowsDone(threads int) {
 	if p.done != nil {
 		parallel(threads, p.m, doneRows, p.done)
 	}

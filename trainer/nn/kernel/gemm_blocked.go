@@ -62,21 +62,23 @@ const (
 
 func ceilDiv(a, b int) int { return (a + b - 1) / b }
 
-// balance cuts n into the fewest parts of at most limit, and returns the size of all but the last, which is smaller
+// balancedPartSize cuts n into the fewest parts of at most limit, and returns the size of all but the last, which is smaller
 // by less than the number of parts.
-func balance(n, limit int) int { return ceilDiv(n, ceilDiv(n, limit)) }
+func balancedPartSize(n, limit int) int { return ceilDiv(n, ceilDiv(n, limit)) }
 
-// depth returns how many of k terms a block has: whole vectors of them, so that no block but the last has a rest.
-func (t *tile) depth(k int) int { return ceilDiv(balance(k, maxDepth), t.lanes) * t.lanes }
-
-// strip returns how many of n columns stay in the second-level cache while a block of A passes by.
-func (t *tile) strip(n, depth int) int {
-	return balance(ceilDiv(n, t.nr), max(1, t.stripSize/(depth*t.nr))) * t.nr
+// blockDepth returns how many of k terms a block has: whole vectors of them, so that no block but the last has a rest.
+func (t *tile) blockDepth(k int) int {
+	return ceilDiv(balancedPartSize(k, maxDepth), t.lanes) * t.lanes
 }
 
-// sub returns the part of p for m×n of C from (i,j), with only the k terms from l. The first terms scale C by beta,
+// stripWidth returns how many of n columns stay in the second-level cache while a block of A passes by.
+func (t *tile) stripWidth(n, depth int) int {
+	return balancedPartSize(ceilDiv(n, t.nr), max(1, t.stripSize/(depth*t.nr))) * t.nr
+}
+
+// subproduct returns the part of p for m×n of C from (i,j), with only the k terms from l. The first terms scale C by beta,
 // the later ones add to it.
-func (p *product) sub(i, m, j, n, l, k int) product {
+func (p *product) subproduct(i, m, j, n, l, k int) product {
 	q := *p // shares the memory of p
 	q.m, q.n, q.k = m, n, k
 	if p.transA {
@@ -101,16 +103,16 @@ func (t *tile) gemm(p product, threads int) {
 	if p.m*p.n*p.k < serialWork {
 		threads = 1
 	}
-	if t.inStrips(&p) {
+	if t.usesStrips(&p) {
 		t.gemmStrips(p, threads)
 		return
 	}
-	if s := splits(p.m, p.n, p.k); s > 1 {
+	if s := splitCount(p.m, p.n, p.k); s > 1 {
 		t.gemmSplit(p, s, threads)
-		p.finish(threads)
+		p.reportAllRowsDone(threads)
 		return
 	}
-	t.gemmPanels(&p, threads, balance(p.k, panelDepth), panelCols)
+	t.gemmPanels(&p, threads, balancedPartSize(p.k, panelDepth), panelCols)
 }
 
 // gemmPanels computes p by panels of B of depth terms and cols columns. On one goroutine, which packs every panel
@@ -118,7 +120,7 @@ func (t *tile) gemm(p product, threads int) {
 func (t *tile) gemmPanels(p *product, threads, depth, cols int) {
 	for j := 0; j < p.n; j += cols {
 		for l := 0; l < p.k; l += depth {
-			b := t.newPanel(p.sub(0, p.m, j, min(cols, p.n-j), l, min(depth, p.k-l)), threads)
+			b := t.newPanel(p.subproduct(0, p.m, j, min(cols, p.n-j), l, min(depth, p.k-l)), threads)
 			// Rows are complete with the last panel. Its tasks call done only if each computes whole rows; otherwise
 			// finish does.
 			if j+cols < p.n || l+depth < p.k || b.colTasks > 1 {
@@ -127,10 +129,10 @@ func (t *tile) gemmPanels(p *product, threads, depth, cols int) {
 				p.done = nil
 			}
 			if rest := p.k - l - depth; threads == 1 && rest > 0 {
-				b.fetch(p.sub(0, p.m, j, b.n, l+depth, min(depth, rest)))
+				b.prefetchNext(p.subproduct(0, p.m, j, b.n, l+depth, min(depth, rest)))
 			}
 			b.compute()
 		}
 	}
-	p.finish(threads)
+	p.reportAllRowsDone(threads)
 }

@@ -11,9 +11,9 @@ type panel struct {
 
 	depth int // of a block of terms
 
-	// packed holds op(B): one block of terms after the other, each with the slivers from first on. If B is read in
+	// packedB holds op(B): one block of terms after the other, each with the slivers from first on. If B is read in
 	// place (directB), only the last sliver is packed, and only if it is not full. Its first column is edge.
-	packed  []float32
+	packedB []float32
 	first   int
 	edge    int
 	directB bool
@@ -30,7 +30,7 @@ type panel struct {
 
 // newPanel prepares p, a product of at most panelDepth terms and panelCols columns, for the given number of goroutines.
 func (t *tile) newPanel(p product, threads int) panel {
-	b := panel{tile: t, product: p, threads: threads, depth: t.depth(p.k)}
+	b := panel{tile: t, product: p, threads: threads, depth: t.blockDepth(p.k)}
 
 	// Packing pays if the packed matrix is read often. B is read once for each sliver of A, and A once for each sliver
 	// of B. Rows that lie a multiple of 2 KiB apart fall on few sets of the first-level cache and are packed in any case.
@@ -54,7 +54,7 @@ func (t *tile) newPanel(p product, threads int) panel {
 	// Rows are shared among tasks in blocks, and columns too where there are few rows; then A is packed once for
 	// each block of columns.
 	slabs := ceilDiv(p.m, t.mr)
-	b.blockRows = balance(slabs, max(4, min(blockSize/(p.k*t.mr), max(8, slabs/wantTasks)))) * t.mr
+	b.blockRows = balancedPartSize(slabs, max(4, min(blockSize/(p.k*t.mr), max(8, slabs/wantTasks)))) * t.mr
 	if p.done != nil { // the rows are to be in the cache when done gets them
 		b.blockRows = min(b.blockRows, max(4, t.stripSize/(p.n*t.mr))*t.mr)
 	}
@@ -68,8 +68,8 @@ func (t *tile) newPanel(p product, threads int) panel {
 	return b
 }
 
-// fetch makes the tasks of b prefetch the matrices of next, the product that is packed after them.
-func (b *panel) fetch(next product) {
+// prefetchNext makes the tasks of b prefetch the matrices of next, the product that is packed after them.
+func (b *panel) prefetchNext(next product) {
 	calls := ceilDiv(b.m, b.mr) * ceilDiv(b.n, b.nr) * ceilDiv(b.k, b.depth)
 	b.prefetch = newPrefetcher(calls, next.regionB(), next.regionA(0, next.m))
 }
@@ -95,25 +95,25 @@ func (b *panel) compute() {
 	if b.packs > 0 {
 		buf := getScratch(b.k * (ceilDiv(b.n, b.nr) - b.first) * b.nr)
 		defer buf.put()
-		b.packed = buf.x
+		b.packedB = buf.x
 	}
 	if b.threads > 1 {
-		b.parallel()
+		b.computeInParallel()
 		return
 	}
 	for i := range b.packs {
 		b.pack(i)
 	}
 	for i := range b.tasks {
-		b.task(i)
+		b.runTask(i)
 	}
 }
 
-// parallel is compute on several goroutines. It takes a copy of b, because memory that goroutines share is allocated
+// computeInParallel is compute on several goroutines. It takes a copy of b, because memory that goroutines share is allocated
 // on the heap. So small products, which run on one goroutine, need no allocation.
-func (b panel) parallel() {
+func (b panel) computeInParallel() {
 	parallel(b.threads, b.packs, 1, func(i, _ int) { b.pack(i) })
-	parallel(b.threads, b.tasks, 1, func(i, _ int) { b.task(i) })
+	parallel(b.threads, b.tasks, 1, func(i, _ int) { b.runTask(i) })
 }
 
 // pack does one of the packs.
@@ -125,8 +125,8 @@ func (b *panel) pack(i int) {
 	}
 }
 
-// task does one of the tasks.
-func (b *panel) task(i int) {
+// runTask does one of the tasks.
+func (b *panel) runTask(i int) {
 	row, col := i/b.colTasks*b.blockRows, i%b.colTasks*b.blockCols
 	row1, col1 := min(row+b.blockRows, b.m), min(col+b.blockCols, b.n)
 	a := b.prefetch
@@ -135,7 +135,7 @@ func (b *panel) task(i int) {
 		calls := (row1 - row) / b.mr * ceilDiv(b.n, b.nr) * ceilDiv(b.k, b.depth)
 		a = newPrefetcher(calls, b.regionA(next, min(next+b.blockRows, b.m)))
 	}
-	b.block(row, row1, col, col1, a)
+	b.computeBlock(row, row1, col, col1, a)
 	if b.done != nil {
 		b.done(row, row1)
 	}
@@ -149,7 +149,7 @@ func (b *panel) packRowsB(l, end int) {
 		block := l / b.depth * b.depth
 		high := min(b.depth, b.k-block)
 		k := min(end, block+high) - l
-		b.tile.packB(&b.packed[(block*slivers+l-block)*b.nr], high*b.nr, &b.product.b[l*b.ldb+b.first*b.nr], b.ldb, k, cols/b.nr, cols%b.nr)
+		b.tile.packB(&b.packedB[(block*slivers+l-block)*b.nr], high*b.nr, &b.product.b[l*b.ldb+b.first*b.nr], b.ldb, k, cols/b.nr, cols%b.nr)
 		l += k
 	}
 }
@@ -161,7 +161,7 @@ func (b *panel) packSliverB(j int) {
 	for l := 0; l < b.k; l += b.depth {
 		k := min(b.depth, b.k-l)
 		for v := 0; v < cols; v += b.lanes {
-			b.packCols(&b.packed[(l*slivers+(j-b.first)*k)*b.nr+v], b.nr, &b.product.b[(j*b.nr+v)*b.ldb+l], b.ldb, k, min(b.lanes, cols-v))
+			b.packCols(&b.packedB[(l*slivers+(j-b.first)*k)*b.nr+v], b.nr, &b.product.b[(j*b.nr+v)*b.ldb+l], b.ldb, k, min(b.lanes, cols-v))
 		}
 	}
 }
@@ -170,16 +170,16 @@ func (b *panel) packSliverB(j int) {
 func (b *panel) sliverB(j, l, k int) (*float32, int) {
 	switch {
 	case !b.directB:
-		return &b.packed[l*ceilDiv(b.n, b.nr)*b.nr+j*k], b.nr
+		return &b.packedB[l*ceilDiv(b.n, b.nr)*b.nr+j*k], b.nr
 	case j == b.edge:
-		return &b.packed[l*b.nr], b.nr
+		return &b.packedB[l*b.nr], b.nr
 	default:
 		return &b.product.b[l*b.ldb+j], b.ldb
 	}
 }
 
-// block computes rows i0 to i1 and columns j0 to j1 of C, and prefetches a meanwhile.
-func (b *panel) block(i0, i1, j0, j1 int, a *prefetcher) {
+// computeBlock computes rows i0 to i1 and columns j0 to j1 of C, and prefetches a meanwhile.
+func (b *panel) computeBlock(i0, i1, j0, j1 int, a *prefetcher) {
 	mr := b.mr
 	sliver := mr*b.depth + b.lanes // packing may run over the end by a vector
 	slivers := ceilDiv(i1-i0, mr)
@@ -187,7 +187,7 @@ func (b *panel) block(i0, i1, j0, j1 int, a *prefetcher) {
 	defer buf.put()
 	b.packRowsA(buf.x, sliver, i0, i1)
 	beta := b.beta
-	strip := b.strip(j1-j0, b.depth)
+	strip := b.stripWidth(j1-j0, b.depth)
 	rsPacked, ksPacked := 1, mr
 	if b.blocksA {
 		rsPacked, ksPacked = b.lanes, 1
@@ -205,7 +205,7 @@ func (b *panel) block(i0, i1, j0, j1 int, a *prefetcher) {
 					cols := min(b.nr, j1-j)
 					kernel := b.kernels[(cols-1)/b.lanes]
 					bp, bs := b.sliverB(j, l, k)
-					fetch, stride := a.piece(k/fetchSteps, bp)
+					fetch, stride := a.nextPiece(k/fetchSteps, bp)
 					kernel(k, ap, rs, ks, bp, bs, &b.c[i*b.ldc+j], b.ldc, min(mr, i1-i), cols, b.alpha, beta, fetch, stride)
 				}
 			}

@@ -37,7 +37,7 @@ func gemmPortable(p product, threads int) {
 			beta = 1
 		}
 	})
-	p.finish(threads)
+	p.reportAllRowsDone(threads)
 }
 
 func transpose(t bool) blas.Transpose {

@@ -31,9 +31,9 @@ func newPrefetcher(calls int, regions ...region) *prefetcher {
 	return a
 }
 
-// piece returns an address to prefetch from, and how many bytes to advance in each of the given number of iterations of the micro-kernel's
+// nextPiece returns an address to prefetch from, and how many bytes to advance in each of the given number of iterations of the micro-kernel's
 // loop. When nothing is left, or a is nil, it returns idle and 0.
-func (a *prefetcher) piece(rounds int, idle *float32) (*float32, int) {
+func (a *prefetcher) nextPiece(rounds int, idle *float32) (*float32, int) {
 	if a == nil || rounds == 0 {
 		return idle, 0
 	}

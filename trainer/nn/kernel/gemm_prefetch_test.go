@@ -25,7 +25,7 @@ func TestAheadCoversItsRegions(t *testing.T) {
 		a := newPrefetcher(c.calls, c.regions...)
 		touched := map[int]bool{}
 		for range c.calls {
-			p, stride := a.piece(rounds, &x.x[4095])
+			p, stride := a.nextPiece(rounds, &x.x[4095])
 			if stride == 0 {
 				continue
 			}
@@ -44,7 +44,7 @@ func TestAheadCoversItsRegions(t *testing.T) {
 				}
 			}
 		}
-		if p, stride := a.piece(rounds, &x.x[4095]); stride != 0 || p != &x.x[4095] {
+		if p, stride := a.nextPiece(rounds, &x.x[4095]); stride != 0 || p != &x.x[4095] {
 			t.Errorf("%d calls: something is left", c.calls)
 		}
 	}

@@ -14,10 +14,10 @@ const (
 	reduceGrain = 4096
 )
 
-// splits returns the number of parts that the terms of a product are divided into. Each part is summed on its own. There
+// splitCount returns the number of parts that the terms of a product are divided into. Each part is summed on its own. There
 // is more than one for a small C with many terms, such as the gradient of a weight matrix: C then has too few rows to be
 // shared among cores. The number depends on the shape only, because rounding depends on the number.
-func splits(m, n, k int) int {
+func splitCount(m, n, k int) int {
 	if k < 2048 || m*n > splitMemory/2 || m*n*k < 2*serialWork {
 		return 1
 	}
@@ -35,17 +35,17 @@ func (t *tile) gemmSplit(p product, s, threads int) {
 	buf := getScratch(s * size)
 	defer buf.put()
 	depth := ceilDiv(p.k, s)
-	rows := balance(ceilDiv(p.m, t.mr), splitBlock/t.mr) * t.mr
-	cols := balance(ceilDiv(p.n, t.nr), splitBlock/t.nr) * t.nr
+	rows := balancedPartSize(ceilDiv(p.m, t.mr), splitBlock/t.mr) * t.mr
+	cols := balancedPartSize(ceilDiv(p.n, t.nr), splitBlock/t.nr) * t.nr
 	rowTasks, colTasks := ceilDiv(p.m, rows), ceilDiv(p.n, cols)
 	parallel(threads, ceilDiv(p.k, depth)*rowTasks*colTasks, 1, func(task, _ int) {
 		part := task / (rowTasks * colTasks)
 		i, j := task/colTasks%rowTasks*rows, task%colTasks*cols
 		l := part * depth
-		q := p.sub(i, min(rows, p.m-i), j, min(cols, p.n-j), l, min(depth, p.k-l))
+		q := p.subproduct(i, min(rows, p.m-i), j, min(cols, p.n-j), l, min(depth, p.k-l))
 		q.alpha, q.beta, q.done = 1, 0, nil
 		q.c, q.ldc = buf.x[part*size+i*p.n+j:], p.n
-		t.gemmPanels(&q, 1, balance(q.k, splitDepth), cols)
+		t.gemmPanels(&q, 1, balancedPartSize(q.k, splitDepth), cols)
 	})
 
 	parts := ceilDiv(p.k, depth)

@@ -33,32 +33,32 @@ type strips struct {
 	rowTasks, colTasks int
 }
 
-// inStrips reports whether p is computed in strips. The answer depends only on the shape, because it affects rounding.
-func (t *tile) inStrips(p *product) bool {
+// usesStrips reports whether p is computed in strips. The answer depends only on the shape, because it affects rounding.
+func (t *tile) usesStrips(p *product) bool {
 	isWide := p.k*p.n >= largeB && p.m > 4*t.mr && p.m <= 2*p.n
-	staysSplit := splits(p.m, p.n, p.k) > 1 && (p.transA || t.roundsAsPanels)
+	staysSplit := splitCount(p.m, p.n, p.k) > 1 && (p.transA || t.roundsAsPanels)
 	return isWide && !staysSplit
 }
 
 // gemmStrips computes p in strips on at most threads goroutines.
 func (t *tile) gemmStrips(p product, threads int) {
 	for l := 0; l < p.k; {
-		s := strips{tile: t, product: p.sub(0, p.m, 0, p.n, l, t.stripDepth(l, p.k))}
+		s := strips{tile: t, product: p.subproduct(0, p.m, 0, p.n, l, t.stripDepth(l, p.k))}
 		s.compute(stripCols, threads)
 		l += s.k
 	}
-	p.finish(threads)
+	p.reportAllRowsDone(threads)
 }
 
 // stripDepth returns the size of the block that begins at term l of k.
 func (t *tile) stripDepth(l, k int) int {
 	if !t.roundsAsPanels {
-		return min(balance(k, maxDepth), k-l)
+		return min(balancedPartSize(k, maxDepth), k-l)
 	}
-	panel := balance(k, panelDepth)
+	panel := balancedPartSize(k, panelDepth)
 	first := l / panel * panel
 	end := min(first+panel, k)
-	return min(t.depth(end-first), end-l)
+	return min(t.blockDepth(end-first), end-l)
 }
 
 // adamStrips applies u with the gradient p, unless p has too many terms, and reports whether it did. The weights and
@@ -86,7 +86,7 @@ func (s *strips) compute(cols, threads int) {
 	s.colTasks = ceilDiv(ceilDiv(across, cols/s.nr), threads) * threads
 	s.colTasks = max(1, min(s.colTasks, across/4))
 	s.rowTasks = min(ceilDiv(threads, s.colTasks), ceilDiv(down, stripSlivers))
-	parallel(threads, s.rowTasks*s.colTasks, 1, func(i, _ int) { s.task(i) })
+	parallel(threads, s.rowTasks*s.colTasks, 1, func(i, _ int) { s.runTask(i) })
 }
 
 // packRowsA packs the rows i0 to i1 of op(A).
@@ -100,8 +100,8 @@ func (s *strips) packRowsA(i0, i1 int) {
 	}
 }
 
-// task computes one strip, or some of its rows.
-func (s *strips) task(task int) {
+// runTask computes one strip, or some of its rows.
+func (s *strips) runTask(task int) {
 	bounds := func(part, parts, n, unit int) (int, int) {
 		units := ceilDiv(n, unit)
 		return part * units / parts * unit, min(n, (part+1)*units/parts*unit)
@@ -117,10 +117,10 @@ func (s *strips) task(task int) {
 		s.packRows(b.x, false, s.k, cols, 0, s.k, s.b[j0:], s.ldb)
 	}
 
-	height := balance(ceilDiv(i1-i0, s.mr), stripSlivers) * s.mr
+	height := balancedPartSize(ceilDiv(i1-i0, s.mr), stripSlivers) * s.mr
 	if s.adam == nil {
 		for i := i0; i < i1; i += height {
-			s.block(i, min(height, i1-i), cols, b.x, s.c[i*s.ldc+j0:], s.ldc, nil)
+			s.computeBlock(i, min(height, i1-i), cols, b.x, s.c[i*s.ldc+j0:], s.ldc, nil)
 		}
 		return
 	}
@@ -131,20 +131,20 @@ func (s *strips) task(task int) {
 		at := i*u.ld + j0
 		ahead := newPrefetcher(ceilDiv(rows, s.mr)*width/s.nr,
 			region{u.w[at:], u.ld, cols, rows}, region{u.m[at:], u.ld, cols, rows}, region{u.v[at:], u.ld, cols, rows})
-		s.block(i, rows, cols, b.x, gradient.x, width, ahead)
+		s.computeBlock(i, rows, cols, b.x, gradient.x, width, ahead)
 		u.apply(i, rows, j0, cols, gradient.x, width)
 	}
 }
 
-// block computes c, rows×cols, from the rows of A that start at i0 and a packed strip of B.
-func (s *strips) block(i0, rows, cols int, b, c []float32, ldc int, ahead *prefetcher) {
+// computeBlock computes c, rows×cols, from the rows of A that start at i0 and a packed strip of B.
+func (s *strips) computeBlock(i0, rows, cols int, b, c []float32, ldc int, ahead *prefetcher) {
 	mr, nr, k := s.mr, s.nr, s.k
 	a := s.packedA[i0/mr*s.sliver:]
 	for j := 0; j < cols; j += nr {
 		width := min(nr, cols-j)
 		kernel := s.kernels[(width-1)/s.lanes]
 		for i, at := 0, 0; i < rows; i, at = i+mr, at+s.sliver {
-			fetch, stride := ahead.piece(k/fetchSteps, &b[j*k])
+			fetch, stride := ahead.nextPiece(k/fetchSteps, &b[j*k])
 			kernel(k, &a[at], 1, mr, &b[j*k], nr, &c[i*ldc+j], ldc, min(mr, rows-i), width, s.alpha, s.beta, fetch, stride)
 		}
 	}

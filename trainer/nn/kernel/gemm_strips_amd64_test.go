@@ -57,7 +57,7 @@ func TestWideLayersUseStrips(t *testing.T) {
 		{product{m: 240, n: 1024, k: 6500, transA: true}, false},
 	} {
 		for _, tile := range []*tile{newTileAVX2(), newTileAVX512()} {
-			if got := tile.inStrips(&c.p); got != c.want {
+			if got := tile.usesStrips(&c.p); got != c.want {
 				t.Errorf("%d×%d×%d: in strips is %t, want %t", c.p.m, c.p.n, c.p.k, got, c.want)
 			}
 		}
@@ -79,7 +79,7 @@ func TestAVX512StripsGiveTheBitsOfPanels(t *testing.T) {
 			p := g.operands(r)
 			q := *p
 			q.c = slices.Clone(p.c)
-			tile.gemmPanels(p, 2, balance(p.k, panelDepth), panelCols)
+			tile.gemmPanels(p, 2, balancedPartSize(p.k, panelDepth), panelCols)
 			tile.gemmStrips(q, 2)
 			if at := firstDifference(q.c, p.c); at >= 0 {
 				t.Errorf("%s: element %d differs", g, at)

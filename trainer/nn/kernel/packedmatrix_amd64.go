@@ -2,7 +2,7 @@ package kernel
 
 // packedDepth is the number of terms in a block of a packed matrix with k terms. A block has a part of each sliver, one
 // after the other, and is followed by the block with the next terms.
-func packedDepth(k int) int { return balance(k, maxDepth) }
+func packedDepth(k int) int { return balancedPartSize(k, maxDepth) }
 
 func (t *tile) packedLen(k, n int) int { return k * ceilDiv(n, t.nr) * t.nr }
 
@@ -44,7 +44,7 @@ func (t *tile) gemmPacked(m, n, k int, a []float32, lda int, b []float32, c []fl
 			t.packCols(&rest[l*t.mr], t.mr, &a[edge*lda+l], lda, min(depth, k-l), m-edge)
 		}
 	}
-	beta, strip := float32(0), t.strip(n, depth)
+	beta, strip := float32(0), t.stripWidth(n, depth)
 	for l := 0; l < k; l += depth {
 		high := min(depth, k-l)
 		for jb := 0; jb < n; jb += strip {

@@ -50,7 +50,7 @@ func parallel(threads, n, grain int, f func(lo, hi int)) {
 		once   sync.Once
 		failed any
 	)
-	share(threads-1, func() {
+	runWithHelpers(threads-1, func() {
 		defer func() {
 			if r := recover(); r != nil {
 				once.Do(func() { failed = r })
@@ -72,14 +72,14 @@ func parallel(threads, n, grain int, f func(lo, hi int)) {
 
 // job is the work of one call, which helpers may join.
 type job struct {
-	work    func() // returns when nothing is left to begin
-	slots   atomic.Int64
-	running atomic.Int64  // helpers at work, plus closed once no more may begin
-	last    chan struct{} // gets an element when the last helper leaves a closed job
+	work          func() // returns when nothing is left to begin
+	slots         atomic.Int64
+	activeHelpers atomic.Int64  // helpers at work, plus closed once no more may begin
+	last          chan struct{} // gets an element when the last helper leaves a closed job
 }
 
 const (
-	closed = 1 << 32
+	closedFlag = 1 << 32
 
 	// spinTime is how long a helper spins for the next call before it ends, and a caller for its helpers before it
 	// sleeps. A training step has hundreds of parallel loops with little between them. To wake a sleeping thread takes
@@ -88,25 +88,25 @@ const (
 )
 
 var (
-	offered atomic.Pointer[job] // the job that waiting helpers may join
-	waiting atomic.Int64        // how many helpers wait
+	offeredJob     atomic.Pointer[job] // the job that waiting helpers may join
+	waitingHelpers atomic.Int64        // how many helpers wait
 )
 
-// share calls work once on this goroutine, and at most once on each of several others, whose number is helpers. It returns
+// runWithHelpers calls work once on this goroutine, and at most once on each of several others, whose number is helpers. It returns
 // when all calls that have begun are done. The CPU of a helper may be busy with something else, so that the helper
 // comes when nothing is left to begin. share does not wait for such a helper.
-func share(helpers int, work func()) {
+func runWithHelpers(helpers int, work func()) {
 	j := &job{work: work, last: make(chan struct{}, 1)}
 	j.slots.Store(int64(helpers))
-	if offered.CompareAndSwap(nil, j) {
-		helpers -= int(waiting.Load())
+	if offeredJob.CompareAndSwap(nil, j) {
+		helpers -= int(waitingHelpers.Load())
 	}
 	for range helpers {
-		go help(j)
+		go runHelper(j)
 	}
 	work()
-	offered.CompareAndSwap(j, nil)
-	if j.running.Add(closed) > closed {
+	offeredJob.CompareAndSwap(j, nil)
+	if j.activeHelpers.Add(closedFlag) > closedFlag {
 		j.wait()
 	}
 }
@@ -115,7 +115,7 @@ func share(helpers int, work func()) {
 func (j *job) wait() {
 	for start := time.Now(); time.Since(start) < spinTime; {
 		for range spins {
-			if j.running.Load() == closed {
+			if j.activeHelpers.Load() == closedFlag {
 				return
 			}
 		}
@@ -123,8 +123,8 @@ func (j *job) wait() {
 	<-j.last
 }
 
-// help works at j, and then at other jobs that are offered while it waits.
-func help(j *job) {
+// runHelper works at j, and then at other jobs that are offered while it waits.
+func runHelper(j *job) {
 	for ; j != nil; j = nextJob(j) {
 		j.join()
 	}
@@ -136,12 +136,12 @@ func (j *job) join() {
 	case left < 0:
 		return
 	case left == 0:
-		offered.CompareAndSwap(j, nil) // the job is full: another call may offer its own
+		offeredJob.CompareAndSwap(j, nil) // the job is full: another call may offer its own
 	}
-	if j.running.Add(1) < closed {
+	if j.activeHelpers.Add(1) < closedFlag {
 		j.work()
 	}
-	if j.running.Add(-1) == closed {
+	if j.activeHelpers.Add(-1) == closedFlag {
 		select {
 		case j.last <- struct{}{}:
 		default: // last has an element already, or the caller has gone
@@ -155,18 +155,18 @@ const spins = 64
 // nextJob spins until a job other than done is offered. It returns nil when it runs out of patience. It does not spin
 // if as many helpers wait as there are CPUs, because others need them.
 func nextJob(done *job) *job {
-	if waiting.Add(1) < int64(runtime.GOMAXPROCS(0)) {
+	if waitingHelpers.Add(1) < int64(runtime.GOMAXPROCS(0)) {
 		for start := time.Now(); time.Since(start) < spinTime; {
 			for range spins {
-				if j := offered.Load(); j != nil && j != done {
-					waiting.Add(-1)
+				if j := offeredJob.Load(); j != nil && j != done {
+					waitingHelpers.Add(-1)
 					return j
 				}
 			}
 		}
 	}
-	waiting.Add(-1)
-	if j := offered.Load(); j != done {
+	waitingHelpers.Add(-1)
+	if j := offeredJob.Load(); j != done {
 		return j // its caller may have counted this helper as waiting
 	}
 	return nil

@@ -19,8 +19,8 @@ const (
 // bf16Work is the number of multiply-adds below which packing costs more than it saves, as in an attention head.
 const bf16Work = 1 << 18
 
-// inBF16 reports whether the product is computed in bf16 while the precision is [BF16].
-func (p *product) inBF16() bool { return p.alpha == 1 && p.m*p.n*p.k >= bf16Work }
+// usesBF16 reports whether the product is computed in bf16 while the precision is [BF16].
+func (p *product) usesBF16() bool { return p.alpha == 1 && p.m*p.n*p.k >= bf16Work }
 
 // errNoBF16 is the error on CPUs that do not compute products in bf16.
 var errNoBF16 = errors.New("the CPU has no AMX (Intel Xeons have it since 2023)")
@@ -35,9 +35,9 @@ func LacksBF16() error { return lacksBF16(active.Load()) }
 func SetPrecision(p Precision) error {
 	s := active.Load()
 	switch {
-	case p == Float32 && s.products != nil:
-		active.Store(s.products)
-	case p == Float32 || (p == BF16 && s.products != nil):
+	case p == Float32 && s.float32Set != nil:
+		active.Store(s.float32Set)
+	case p == Float32 || (p == BF16 && s.float32Set != nil):
 	case p != BF16:
 		return fmt.Errorf("%s: CPUs compute in %s or %s", p, Float32, BF16)
 	default:

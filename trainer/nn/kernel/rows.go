@@ -8,7 +8,7 @@ import "math"
 // BiasGELU sets dst[i] = GELU(x[i]+bias[i]), and x[i] to the derivative of [GELU] there, Φ(t) + t·φ(t) for t = x[i]+bias[i],
 // with an absolute error ≤ 4e-7. So the gradient through both is one product.
 func BiasGELU(dst, x, bias []float32) {
-	sameLen("BiasGELU", len(dst), len(x), len(bias))
+	checkSameLength("BiasGELU", len(dst), len(x), len(bias))
 	if len(x) > 0 {
 		active.Load().biasGELU(dst, x, bias)
 	}
@@ -17,7 +17,7 @@ func BiasGELU(dst, x, bias []float32) {
 // Normalize sets y[i] = (x[i]-mean)·rstd·gamma[i] + beta[i], with the mean of x and rstd = 1/sqrt(variance+epsilon), which
 // it returns. The variance is taken from centred values, so that a large mean does not cancel it.
 func Normalize(y, x, gamma, beta []float32, epsilon float64) (mean, rstd float32) {
-	sameLen("Normalize", len(y), len(x), len(gamma), len(beta))
+	checkSameLength("Normalize", len(y), len(x), len(gamma), len(beta))
 	if len(x) == 0 {
 		return 0, 0
 	}
@@ -32,7 +32,7 @@ func Normalize(y, x, gamma, beta []float32, epsilon float64) (mean, rstd float32
 // gradients of gamma and beta to dgamma and dbeta. With x̂ the normalised row and g = gamma·dy,
 // dx = (g - mean(g) - x̂·mean(g·x̂))·rstd.
 func NormalizeGrad(dx, x, dy, gamma, dgamma, dbeta []float32, mean, rstd float32) {
-	sameLen("NormalizeGrad", len(dx), len(x), len(dy), len(gamma), len(dgamma), len(dbeta))
+	checkSameLength("NormalizeGrad", len(dx), len(x), len(dy), len(gamma), len(dgamma), len(dbeta))
 	if len(x) == 0 {
 		return
 	}

@@ -22,9 +22,9 @@ type set struct {
 	// reports whether it did. It may be nil.
 	adamProduct func(p product, u *adamUpdate, threads int) bool
 
-	// products is the set that a set with products in bf16 was made from: the same with products in float32. It is nil
+	// float32Set is the set that a set with products in bf16 was made from: the same with products in float32. It is nil
 	// in other sets.
-	products *set
+	float32Set *set
 
 	// See packedmatrix.go.
 	packUnit   int
@@ -70,8 +70,8 @@ var (
 	envErr error
 )
 
-// choose sets the kernel set in use at start, when the sets of this machine are known.
-func choose() {
+// selectInitialSet sets the kernel set in use at start, when the sets of this machine are known.
+func selectInitialSet() {
 	active.Store(sets[0])
 	if name := os.Getenv(EnvVar); name != "" {
 		if err := Select(name); err != nil {

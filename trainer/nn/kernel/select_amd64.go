@@ -10,7 +10,7 @@ var (
 
 func init() {
 	tAVX512 := newTileAVX512()
-	fusedAVX512 := &fused{lanes: 16, packCols: packColsAVX512, widths: []fusedWidth{
+	fusedAVX512 := &fusedAttention{lanes: 16, packCols: packColsAVX512, widths: []fusedWidth{
 		{[]narrowTile{{13, narrow13x1AVX512}, {5, narrow5x1AVX512}, {1, narrow1x1AVX512}}, softmaxColumns1AVX512, softmaxColumnsGrad1AVX512},
 		{[]narrowTile{{13, narrow13x2AVX512}, {5, narrow5x2AVX512}, {1, narrow1x2AVX512}}, softmaxColumns2AVX512, softmaxColumnsGrad2AVX512},
 		{[]narrowTile{{9, narrow9x3AVX512}, {5, narrow5x3AVX512}, {1, narrow1x3AVX512}}, softmaxColumns3AVX512, softmaxColumnsGrad3AVX512},
@@ -29,7 +29,7 @@ func init() {
 		peak: peakAVX512, peakFLOPs: 12 * 16 * 2,
 	}
 	tAVX2 := newTileAVX2()
-	fusedAVX2 := &fused{lanes: 8, packCols: packColsAVX2, widths: []fusedWidth{
+	fusedAVX2 := &fusedAttention{lanes: 8, packCols: packColsAVX2, widths: []fusedWidth{
 		{[]narrowTile{{13, narrow13x1AVX2}, {5, narrow5x1AVX2}, {1, narrow1x1AVX2}}, softmaxColumns1AVX2, softmaxColumnsGrad1AVX2},
 		{[]narrowTile{{6, narrow6x2AVX2}, {5, narrow5x2AVX2}, {1, narrow1x2AVX2}}, softmaxColumns2AVX2, softmaxColumnsGrad2AVX2},
 	}}
@@ -41,7 +41,7 @@ func init() {
 		add: addAVX2, mul: mulAVX2, axpy: axpyAVX2, scale: scaleAVX2, sum: sumAVX2, dot: dotAVX2, adam: adamAVX2,
 		softmaxGrad: softmaxGradAVX2, dropout: dropoutAVX2,
 		biasGELU: biasGELUAVX2, squares: squaresAVX2, normalize: normalizeAVX2, normSums: normSumsAVX2, normGrad: normGradAVX2,
-		attention: narrow{fusedAVX2}.attention, attentionGrad: narrow{fusedAVX2}.attentionGrad,
+		attention: narrowAttention{fusedAVX2}.attention, attentionGrad: narrowAttention{fusedAVX2}.attentionGrad,
 		peak: peakAVX2, peakFLOPs: 12 * 8 * 2,
 	}
 	x := &cpu.X86
@@ -52,7 +52,7 @@ func init() {
 		sets = append(sets, &setAVX2)
 	}
 	sets = append(sets, &portable)
-	choose()
+	selectInitialSet()
 }
 
 func newTileAVX2() *tile {

@@ -5,4 +5,4 @@ package kernel
 // sets has the kernel sets of this machine, the fastest first.
 var sets = []*set{&portable}
 
-func init() { choose() }
+func init() { selectInitialSet() }

@@ -26,12 +26,12 @@ func TestEnvVarForcesAKernelSet(t *testing.T) {
 	})
 	for _, name := range Kernels() {
 		t.Setenv(EnvVar, name)
-		if choose(); Kernel() != name || envErr != nil {
+		if selectInitialSet(); Kernel() != name || envErr != nil {
 			t.Errorf("%s=%s: in use is %q, error %v", EnvVar, name, Kernel(), envErr)
 		}
 	}
 	t.Setenv(EnvVar, "neon")
-	if choose(); Kernel() != Kernels()[0] || envErr == nil || !strings.Contains(envErr.Error(), EnvVar) {
+	if selectInitialSet(); Kernel() != Kernels()[0] || envErr == nil || !strings.Contains(envErr.Error(), EnvVar) {
 		t.Errorf("%s=neon: in use is %q, error %v", EnvVar, Kernel(), envErr)
 	}
 }

@@ -9,22 +9,22 @@ const grain = 1 << 14
 // Exp sets dst[i] = exp(x[i]). Relative error ≤ 2e-7 for normal results; below 1.2e-38 the absolute error is
 // ≤ 3e-45. Overflow gives +Inf above 88.72284, underflow 0 below -104.
 func Exp(dst, x []float32) {
-	sameLen("Exp", len(dst), len(x))
-	unary(active.Load().exp, dst, x)
+	checkSameLength("Exp", len(dst), len(x))
+	applyUnary(active.Load().exp, dst, x)
 }
 
 // Tanh sets dst[i] = tanh(x[i]). Relative error ≤ 4e-7.
 func Tanh(dst, x []float32) {
-	sameLen("Tanh", len(dst), len(x))
-	unary(active.Load().tanh, dst, x)
+	checkSameLength("Tanh", len(dst), len(x))
+	applyUnary(active.Load().tanh, dst, x)
 }
 
 // GELU sets dst[i] = x[i]·Φ(x[i]), Φ being the cumulative distribution function of the standard normal: the exact
 // form of Hendrycks and Gimpel (2016), not the tanh approximation. Absolute error
 // ≤ 3e-7·max(|GELU(x)|, min(1, |x|)).
 func GELU(dst, x []float32) {
-	sameLen("GELU", len(dst), len(x))
-	unary(active.Load().gelu, dst, x)
+	checkSameLength("GELU", len(dst), len(x))
+	applyUnary(active.Load().gelu, dst, x)
 }
 
 // Softmax sets each row of dst to the softmax of that row of x; both are rows×cols. Where the result is a normal
@@ -75,7 +75,7 @@ const DropoutLevels = 1 << 15
 // dropped is a function of key and i, the same for every kernel set: 15 bits of the SplitMix64 sequence (Steele, Lea
 // and Flood 2014) that starts at key, four elements a number. It runs on the calling goroutine.
 func Dropout(dst, x []float32, key uint64, drop int, scale float32) {
-	sameLen("Dropout", len(dst), len(x))
+	checkSameLength("Dropout", len(dst), len(x))
 	if drop < 0 || drop >= DropoutLevels {
 		panic(fmt.Sprintf("kernel.Dropout: drop %d is not in [0, %d)", drop, DropoutLevels))
 	}
@@ -86,19 +86,19 @@ func Dropout(dst, x []float32, key uint64, drop int, scale float32) {
 
 // Add sets dst[i] = x[i] + y[i].
 func Add(dst, x, y []float32) {
-	sameLen("Add", len(dst), len(x), len(y))
-	binary(active.Load().add, dst, x, y)
+	checkSameLength("Add", len(dst), len(x), len(y))
+	applyBinary(active.Load().add, dst, x, y)
 }
 
 // Mul sets dst[i] = x[i]·y[i].
 func Mul(dst, x, y []float32) {
-	sameLen("Mul", len(dst), len(x), len(y))
-	binary(active.Load().mul, dst, x, y)
+	checkSameLength("Mul", len(dst), len(x), len(y))
+	applyBinary(active.Load().mul, dst, x, y)
 }
 
 // Axpy sets y[i] += alpha·x[i]. The product may or may not be rounded before the sum, as the kernel set has it.
 func Axpy(alpha float32, x, y []float32) {
-	sameLen("Axpy", len(x), len(y))
+	checkSameLength("Axpy", len(x), len(y))
 	s := active.Load()
 	if len(x) <= grain {
 		if len(x) > 0 {
@@ -111,7 +111,7 @@ func Axpy(alpha float32, x, y []float32) {
 
 // Scale sets dst[i] = alpha·x[i].
 func Scale(dst []float32, alpha float32, x []float32) {
-	sameLen("Scale", len(dst), len(x))
+	checkSameLength("Scale", len(dst), len(x))
 	s := active.Load()
 	if len(x) <= grain {
 		if len(x) > 0 {
@@ -125,18 +125,18 @@ func Scale(dst []float32, alpha float32, x []float32) {
 // Sum returns the sum of x, accumulated in float64: the error is ≤ len(x)·2⁻⁵³·Σ|x|.
 func Sum(x []float32) float64 {
 	s := active.Load()
-	return reduce(len(x), func(lo, hi int) float64 { return s.sum(x[lo:hi]) })
+	return sumChunks(len(x), func(lo, hi int) float64 { return s.sum(x[lo:hi]) })
 }
 
 // Dot returns Σ x[i]·y[i], accumulated in float64: the error is ≤ len(x)·2⁻⁵³·Σ|x·y|.
 func Dot(x, y []float32) float64 {
-	sameLen("Dot", len(x), len(y))
+	checkSameLength("Dot", len(x), len(y))
 	s := active.Load()
-	return reduce(len(x), func(lo, hi int) float64 { return s.dot(x[lo:hi], y[lo:hi]) })
+	return sumChunks(len(x), func(lo, hi int) float64 { return s.dot(x[lo:hi], y[lo:hi]) })
 }
 
-// reduce adds up the values of f over the chunks of [0,n), in order, whichever goroutine computed them.
-func reduce(n int, f func(lo, hi int) float64) float64 {
+// sumChunks adds up the values of f over the chunks of [0,n), in order, whichever goroutine computed them.
+func sumChunks(n int, f func(lo, hi int) float64) float64 {
 	if n == 0 {
 		return 0
 	}
@@ -152,7 +152,7 @@ func reduce(n int, f func(lo, hi int) float64) float64 {
 	return total
 }
 
-func unary(f func(dst, x []float32), dst, x []float32) {
+func applyUnary(f func(dst, x []float32), dst, x []float32) {
 	if len(x) <= grain {
 		if len(x) > 0 {
 			f(dst, x)
@@ -162,7 +162,7 @@ func unary(f func(dst, x []float32), dst, x []float32) {
 	Parallel(len(x), grain, func(lo, hi int) { f(dst[lo:hi], x[lo:hi]) })
 }
 
-func binary(f func(dst, x, y []float32), dst, x, y []float32) {
+func applyBinary(f func(dst, x, y []float32), dst, x, y []float32) {
 	if len(x) <= grain {
 		if len(x) > 0 {
 			f(dst, x, y)
@@ -172,7 +172,7 @@ func binary(f func(dst, x, y []float32), dst, x, y []float32) {
 	Parallel(len(x), grain, func(lo, hi int) { f(dst[lo:hi], x[lo:hi], y[lo:hi]) })
 }
 
-func sameLen(name string, first int, others ...int) {
+func checkSameLength(name string, first int, others ...int) {
 	for _, n := range others {
 		if n != first {
 			panic(fmt.Sprintf("kernel.%s: slices of different lengths %d and %d", name, first, n))

@@ -5,16 +5,16 @@ import "unsafe"
 // portable is the implementation in plain Go, and the one to read first.
 var portable = set{
 	small: transforms{
-		fromPatch: from(3, 3, patchSmall), fromBlock: from(2, 3, blockSmall), fromFilter: from(2, 3, blockSmall),
-		toPatch: to(3, 3, 1, patchSmallT), toBlock: to(2, 3, 0, blockSmallT), toFilter: to(2, 3, 0, blockSmallT),
+		fromPatch: newTransformToPoints(3, 3, patchSmall), fromBlock: newTransformToPoints(2, 3, blockSmall), fromFilter: newTransformToPoints(2, 3, blockSmall),
+		toPatch: newTransformFromPoints(3, 3, 1, patchSmallT), toBlock: newTransformFromPoints(2, 3, 0, blockSmallT), toFilter: newTransformFromPoints(2, 3, 0, blockSmallT),
 	},
 	medium: transforms{
-		fromPatch: from(5, 5, patchLarge), fromBlock: from(3, 5, blockMedium), fromFilter: from(3, 5, filterMedium),
-		toPatch: to(5, 5, 2, patchLargeT), toBlock: to(3, 5, 0, blockMediumT), toFilter: to(3, 5, 0, filterMediumT),
+		fromPatch: newTransformToPoints(5, 5, patchLarge), fromBlock: newTransformToPoints(3, 5, blockMedium), fromFilter: newTransformToPoints(3, 5, filterMedium),
+		toPatch: newTransformFromPoints(5, 5, 2, patchLargeT), toBlock: newTransformFromPoints(3, 5, 0, blockMediumT), toFilter: newTransformFromPoints(3, 5, 0, filterMediumT),
 	},
 	large: transforms{
-		fromPatch: from(5, 5, patchLarge), fromBlock: from(4, 5, blockLarge), fromFilter: from(2, 5, filterLarge),
-		toPatch: to(5, 5, 1, patchLargeT), toBlock: to(4, 5, 0, blockLargeT), toFilter: to(2, 5, 0, filterLargeT),
+		fromPatch: newTransformToPoints(5, 5, patchLarge), fromBlock: newTransformToPoints(4, 5, blockLarge), fromFilter: newTransformToPoints(2, 5, filterLarge),
+		toPatch: newTransformFromPoints(5, 5, 1, patchLargeT), toBlock: newTransformFromPoints(4, 5, 0, blockLargeT), toFilter: newTransformFromPoints(2, 5, 0, filterLargeT),
 	},
 }
 
@@ -128,8 +128,8 @@ func filterScale(m line) line {
 
 const ninth float32 = 1.0 / 9
 
-// both applies f to the rows of a square, then to its columns. Rows from the given number on are zero.
-func both(x *[5]line, rows int, f func(line) line) {
+// transformRowsAndColumns applies f to the rows of a square, then to its columns. Rows from the given number on are zero.
+func transformRowsAndColumns(x *[5]line, rows int, f func(line) line) {
 	for r := range rows {
 		x[r] = f(x[r])
 	}
@@ -144,8 +144,8 @@ func both(x *[5]line, rows int, f func(line) line) {
 	}
 }
 
-// from returns the transform to side×side points of squares of size×size vectors.
-func from(size, side int, f func(line) line) func(points []float32, step int, x *[]float32, n int) {
+// newTransformToPoints returns the transform to side×side points of squares of size×size vectors.
+func newTransformToPoints(size, side int, f func(line) line) func(points []float32, step int, x *[]float32, n int) {
 	return func(points []float32, step int, x *[]float32, n int) {
 		vectors := unsafe.Slice(x, size*size)
 		for i := range n {
@@ -153,7 +153,7 @@ func from(size, side int, f func(line) line) func(points []float32, step int, x 
 			for j, v := range vectors {
 				square[j/size][j%size] = v[i]
 			}
-			both(&square, size, f)
+			transformRowsAndColumns(&square, size, f)
 			for p := range side * side {
 				points[p*step+i] = square[p/side][p%side]
 			}
@@ -161,9 +161,9 @@ func from(size, side int, f func(line) line) func(points []float32, step int, x 
 	}
 }
 
-// to returns the transform of side×side points to squares of size×size vectors. It adds to the first overlap rows
+// newTransformFromPoints returns the transform of side×side points to squares of size×size vectors. It adds to the first overlap rows
 // and columns instead of setting them.
-func to(size, side, overlap int, f func(line) line) func(x *[]float32, points []float32, step int, n int) {
+func newTransformFromPoints(size, side, overlap int, f func(line) line) func(x *[]float32, points []float32, step int, n int) {
 	return func(x *[]float32, points []float32, step int, n int) {
 		vectors := unsafe.Slice(x, size*size)
 		for i := range n {
@@ -171,7 +171,7 @@ func to(size, side, overlap int, f func(line) line) func(x *[]float32, points []
 			for p := range side * side {
 				square[p/side][p%side] = points[p*step+i]
 			}
-			both(&square, side, f)
+			transformRowsAndColumns(&square, side, f)
 			for j, v := range vectors {
 				if j/size < overlap || j%size < overlap {
 					v[i] += square[j/size][j%size]

@@ -70,8 +70,8 @@ type transforms struct {
 // set is one implementation of the package.
 type set struct{ small, medium, large transforms }
 
-// active returns the implementation that goes with the kernel set in use.
-func (t Tile) active() *transforms {
+// activeTransforms returns the implementation that goes with the kernel set in use.
+func (t Tile) activeTransforms() *transforms {
 	s, ok := assembly[kernel.Kernel()]
 	if !ok {
 		s = &portable
@@ -88,44 +88,44 @@ func (t Tile) active() *transforms {
 
 // FromPatch sets the points, step elements apart, to the points of a patch.
 func (t Tile) FromPatch(points []float32, step int, patch [][]float32) {
-	n := t.check("FromPatch", t.Points(), patch, points, step)
-	t.active().fromPatch(points, step, &patch[0], n)
+	n := t.checkLengths("FromPatch", t.Points(), patch, points, step)
+	t.activeTransforms().fromPatch(points, step, &patch[0], n)
 }
 
 // FromBlock sets the points, step elements apart, to the points of a block.
 func (t Tile) FromBlock(points []float32, step int, block [][]float32) {
-	n := t.check("FromBlock", int(t*t), block, points, step)
-	t.active().fromBlock(points, step, &block[0], n)
+	n := t.checkLengths("FromBlock", int(t*t), block, points, step)
+	t.activeTransforms().fromBlock(points, step, &block[0], n)
 }
 
 // FromFilter sets the points, step elements apart, to the points of a filter.
 func (t Tile) FromFilter(points []float32, step int, filter [][]float32) {
-	n := t.check("FromFilter", t.Taps(), filter, points, step)
-	t.active().fromFilter(points, step, &filter[0], n)
+	n := t.checkLengths("FromFilter", t.Taps(), filter, points, step)
+	t.activeTransforms().fromFilter(points, step, &filter[0], n)
 }
 
 // ToPatch sets a patch from points, step elements apart. It adds to the first [Tile.Overlap] rows and columns of the patch
 // instead of setting them, because they overlap with the patches of the tiles above and to the left.
 func (t Tile) ToPatch(patch [][]float32, points []float32, step int) {
-	n := t.check("ToPatch", t.Points(), patch, points, step)
-	t.active().toPatch(&patch[0], points, step, n)
+	n := t.checkLengths("ToPatch", t.Points(), patch, points, step)
+	t.activeTransforms().toPatch(&patch[0], points, step, n)
 }
 
 // ToBlock sets a block from points, step elements apart.
 func (t Tile) ToBlock(block [][]float32, points []float32, step int) {
-	n := t.check("ToBlock", int(t*t), block, points, step)
-	t.active().toBlock(&block[0], points, step, n)
+	n := t.checkLengths("ToBlock", int(t*t), block, points, step)
+	t.activeTransforms().toBlock(&block[0], points, step, n)
 }
 
 // ToFilter sets a filter from points, step elements apart.
 func (t Tile) ToFilter(filter [][]float32, points []float32, step int) {
-	n := t.check("ToFilter", t.Taps(), filter, points, step)
-	t.active().toFilter(&filter[0], points, step, n)
+	n := t.checkLengths("ToFilter", t.Taps(), filter, points, step)
+	t.activeTransforms().toFilter(&filter[0], points, step, n)
 }
 
-// check returns the length of the vectors. It panics unless there are count vectors of equal length, and points of that
+// checkLengths returns the length of the vectors. It panics unless there are count vectors of equal length, and points of that
 // length fit.
-func (t Tile) check(name string, count int, vectors [][]float32, points []float32, step int) int {
+func (t Tile) checkLengths(name string, count int, vectors [][]float32, points []float32, step int) int {
 	if t < Small || t > Large || len(vectors) != count {
 		panic(fmt.Sprintf("winograd.%s: %d vectors for a tile of %d×%d", name, len(vectors), t, t))
 	}
