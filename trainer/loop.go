@@ -63,7 +63,7 @@ func (p Position) Steps(perEpoch int) int64 {
 const progressInterval = time.Second
 
 // Run runs the loop to its end. If a loss is NaN or infinite, the error wraps protocol.ErrDiverged. If the context is done, Run
-// saves its progress and returns an [Interrupted] error before the next step. Every error of a step or a hook names the step and the epoch.
+// saves its progress and returns an [InterruptedError] error before the next step. Every error of a step or a hook names the step and the epoch.
 func (l *Loop) Run(ctx context.Context) error {
 	at := l.From
 	at.Epoch = max(at.Epoch, 1)

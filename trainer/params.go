@@ -193,7 +193,7 @@ func formatValue(x any) string {
 
 // suggestName suggests the known name that an unknown one may stand for. That is the nearest name by edit distance, or
 // names that have the unknown one as a word (patch for patch_size) or as initials (lr for learning_rate). If no
-// name comes near, hint lists all.
+// name comes near, it lists all.
 func suggestName(name string, known []string) string {
 	name = strings.ToLower(name)
 	best, distance := "", 1+max(2, len(name)/3)

@@ -21,7 +21,7 @@ type Recorder interface {
 	Progress(fraction float64, epoch int64) error
 }
 
-// Options are the surroundings of a training. All of them are optional.
+// Options configure the environment of a training run. All of them are optional.
 type Options struct {
 	CheckpointDir string       // an existing directory for checkpoints; empty: none are kept
 	ArtifactDir   string       // an existing directory for artifacts; empty: none are made
@@ -37,7 +37,7 @@ type Options struct {
 }
 
 // Keep makes the loop save checkpoints in o.CheckpointDir and start from the latest one there. If o.CheckpointDir is
-// empty, Keep does nothing. restore loads a checkpoint into the model and returns its position; save makes a
+// empty, it does nothing. restore loads a checkpoint into the model and returns its position; save makes a
 // checkpoint. A checkpoint with another identity is an error. A broken checkpoint is logged, and the one before it
 // is used.
 func (l *Loop) Keep(o Options, identity checkpoint.Identity, restore func(*checkpoint.Checkpoint) (Position, error), save func(Position) (*checkpoint.Checkpoint, error)) error {

@@ -15,7 +15,7 @@ type Configuration interface {
 	Miniature(nn.Device) (Miniature, error)
 }
 
-// Steps are what a trainer of a model on images does in its own way. C is its checked configuration, and M its model.
+// Steps are the model-specific parts of an image trainer. C is its checked configuration, and M its model.
 type Steps[C Configuration, M any] struct {
 	// Configure checks parameters that [Decode] took. It opens no file.
 	Configure func(Values) (C, error)
@@ -26,7 +26,7 @@ type Steps[C Configuration, M any] struct {
 	Train     func(context.Context, M, *data.Dataset, Recorder, Options) error
 }
 
-// With returns the trainer with these steps. t says what it is.
+// With returns the trainer with these steps. t supplies its name, parameters and metrics.
 func (s Steps[C, M]) With(t Trainer) Trainer {
 	t.Validate = func(params map[string]any) error {
 		_, err := s.Config(t, params)

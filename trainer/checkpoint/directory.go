@@ -38,7 +38,7 @@ type Folder struct {
 }
 
 // Latest returns the newest readable checkpoint of the directory, or nil if there is none. skipped has an error for each
-// newer file that cannot be read; the next [Folder.Save] removes these files. If the checkpoint belongs to another
+// newer file that cannot be read; the next [Dir.Save] removes these files. If the checkpoint belongs to another
 // training, err is a [*MismatchError]. Any other err means that the directory cannot be read.
 func (f *Folder) Latest() (c *Checkpoint, skipped []error, err error) {
 	files, err := f.list()

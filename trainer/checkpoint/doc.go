@@ -5,7 +5,7 @@
 //
 //   - A [Checkpoint] is the state of a training after some step: tensors (the weights and
 //     the optimiser's state), the trainer's own counters, and the metrics reported so far.
-//   - A [Folder] holds the checkpoints of one training, one file each.
+//   - A [Dir] holds the checkpoints of one training, one file each.
 //   - An [Identity] says which training a checkpoint belongs to, by the trainer's name and
 //     the parameters that decide the results.
 //

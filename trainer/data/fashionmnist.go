@@ -65,7 +65,7 @@ func openFashionMNIST(ctx context.Context, dir string, _ Options) (*Dataset, err
 	return d, nil
 }
 
-// locateFashionMNIST returns the paths of the four files, all in dir or all in its subfolder.
+// locateFashionMNIST returns the paths of the four files, all in dir or all in its subdirectory.
 func locateFashionMNIST(dir string) (paths [4]string, err error) {
 	missing := &MissingError{Set: "fashion-mnist", Fetchable: true}
 	if dir == "" {

@@ -12,8 +12,8 @@ const (
 	defaultImageSize = 64 // default height and width of the images
 	imageDirChannels = 3
 
-	maxDecodeCheckBytes = 32 << 20 // if the images have at most this size together, check decodes them all
-	maxHeaderChecks     = 5_000    // if there are at most this many images, check reads at least their headers
+	maxDecodeCheckBytes = 32 << 20 // if the images have at most this size together, noteUnreadableImages decodes them all
+	maxHeaderChecks     = 5_000    // if there are at most this many images, it reads at least their headers
 )
 
 // openImageDir reads a directory of images; see [Open] for the layouts. Each image is made square as opts.Crop says, and

@@ -283,7 +283,7 @@ func (c *classDirs) add(class string, paths []string) {
 func normalizeClassName(name string) string { return norm.NFC.String(name) }
 
 // wrapperDir returns the directory of the only class, if it has no images of its own but several directories of images, or one
-// with the name of a split. These are more likely to be the classes or splits. Otherwise wrapped returns "".
+// with the name of a split. These are more likely to be the classes or splits. Otherwise it returns "".
 func (c *classDirs) wrapperDir() string {
 	if c.flat || len(c.classes) != 1 {
 		return ""
@@ -329,8 +329,8 @@ func (c *classDirs) relabel(train *classDirs) (fileList, error) {
 	return out, nil
 }
 
-// formats lists the extensions of the images that can be read, for messages. readable has these extensions and some
-// rare ones. unread has the extensions of images that cannot be read.
+// formats lists the extensions of the images that can be read, for messages. supportedExtensions has these extensions and some
+// rare ones. unsupportedExtensions has the extensions of images that cannot be read.
 const formats = ".jpg, .jpeg, .png, .gif, .bmp, .tif, .tiff or .webp"
 
 var (
@@ -345,7 +345,7 @@ type lister struct {
 	skippedByReason map[string][]string // paths relative to root, by the reason
 }
 
-// listImages returns the images in dir, sorted by name, followed by the images in its directories. above are the directories
+// listImages returns the images in dir, sorted by name, followed by the images in its directories. ancestors are the directories
 // around dir. They serve to detect links that lead in a circle.
 func (l *lister) listImages(dir string, ancestors []os.FileInfo) ([]string, error) {
 	here, err := os.Stat(dir)

@@ -13,7 +13,7 @@ type deviceStep struct {
 	onReal, onGenerated, afterUpdate discriminatorResult // on real images; on generated images; on generated images after the discriminator's update
 }
 
-// discriminatorResult is the result of a run of the discriminator. bad[0] is 0 if everything was finite up to this run.
+// discriminatorResult is the result of a run of the discriminator. nonFinite[0] is 0 if everything was finite up to this run.
 type discriminatorResult struct{ loss, logits, nonFinite []float32 }
 
 // updateOnDevice does the same as update, on a device.

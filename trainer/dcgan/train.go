@@ -14,7 +14,7 @@ import (
 // Recorder receives what a training measures. A protocol.Session is a Recorder.
 type Recorder = trainer.Recorder
 
-// Options are the surroundings of a training. All of them are optional.
+// Options configure the environment of a training run. All of them are optional.
 type Options = trainer.Options
 
 // Train trains a model on d.
@@ -140,7 +140,7 @@ func (r *run) report(step int64, metrics map[string]float64) error {
 
 // tally adds up the results of steps.
 type tally struct {
-	steps, timedSteps int // timed counts the steps of this attempt only
+	steps, timedSteps int // timedSteps counts the steps of this attempt only
 	sum               Result
 	took              time.Duration
 }

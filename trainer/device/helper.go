@@ -23,15 +23,15 @@ type helper struct {
 	commands     *gob.Encoder  // to buffered
 	answers      *gob.Decoder
 	sharedMemory []byte
-	used         int           // bytes of shared that are taken until the next finish
-	reads        []pendingRead // which finish completes
+	used         int           // bytes of shared that are taken until the next waitForCommands
+	reads        []pendingRead // which waitForCommands completes
 	release      func()        // unmaps the shared memory
 }
 
-// pendingRead is a part of the shared memory that finish copies to its slice, because the device fills it only by then.
+// pendingRead is a part of the shared memory that waitForCommands copies to its slice, because the device fills it only by then.
 type pendingRead struct{ to, from []byte }
 
-// send buffers a command that has no answer. The next ask or flush sends it.
+// send buffers a command that has no answer. The next call or flush sends it.
 func (h *helper) send(c *wire.Command) error {
 	if err := h.commands.Encode(c); err != nil {
 		return h.exitError(err)
@@ -86,7 +86,7 @@ func (h *helper) write(id int, bytes []byte) error {
 	return h.transferInParts(wire.Write, id, bytes, func(shared, part []byte) { copy(shared, part) })
 }
 
-// read copies a buffer into bytes. The copy is complete only after finish.
+// read copies a buffer into bytes. The copy is complete only after waitForCommands.
 func (h *helper) read(id int, bytes []byte) error {
 	return h.transferInParts(wire.Read, id, bytes, func(shared, part []byte) { h.reads = append(h.reads, pendingRead{part, shared}) })
 }

@@ -3,7 +3,7 @@
 // who want to see a sweep run without waiting.
 //
 // It reports loss and accuracy at steps 1, 2, …, steps. The final loss is a function of the
-// trial's other parameters, so a sweep over them has a known best trial: see [Final].
+// trial's other parameters, so a sweep over them has a known best trial: see [FinalMetrics].
 //
 // Parameters, all optional:
 //
@@ -61,7 +61,7 @@ type options struct {
 	Memory     int
 	Message    string
 
-	finalLoss float64 // the final one
+	finalLoss float64
 }
 
 // fieldsByParam maps the names of the parameters to the fields that hold them.
@@ -84,7 +84,7 @@ func Validate(params map[string]any) error {
 }
 
 // Final returns the loss and the accuracy that the trainer reports at its last step. The
-// loss is the sum of (x - 0.5)² over all numeric parameters x that are not knobs. The
+// loss is the sum of (x - 0.5)² over all numeric parameters x that are not options. The
 // accuracy is 1/(1+loss).
 func Final(params map[string]any) (loss, accuracy float64) {
 	knob := new(options).fieldsByParam()
@@ -113,7 +113,7 @@ func toFloat(v any) (float64, bool) {
 	return 0, false
 }
 
-// parseOptions decodes and checks the knobs.
+// parseOptions decodes and checks the options.
 func parseOptions(params map[string]any) (options, error) {
 	k := options{Steps: 10, Curve: "bowl"}
 	fields := k.fieldsByParam()

@@ -20,7 +20,7 @@ const (
 	bandSums = 64
 )
 
-// isBanded reports whether banded computes the products of w. It depends on the shape only, because banded rounds differently.
+// isBanded reports whether bandedWindow computes the products of w. It depends on the shape only, because bandedWindow rounds differently.
 func (w *window) isBanded() bool {
 	return !w.isPlainProduct() && !w.usesWinograd() && w.taps()*w.coarseC <= bandedWeights
 }
@@ -29,7 +29,7 @@ func (w *window) asBanded(space *Workspace) *bandedWindow {
 	return &bandedWindow{window: w, space: space}
 }
 
-// rows is the number of coarse rows in the batch, and band the number of them in a band.
+// rows is the number of coarse rows in the batch, and rowsPerBand the number of them in a band.
 func (w *bandedWindow) rows() int        { return w.batch * w.coarseH }
 func (w *bandedWindow) rowsPerBand() int { return max(1, bandElements/(w.coarseW*w.taps())) }
 

@@ -32,7 +32,7 @@ func (s *channelNorm) setMoments(mean, variance []float64, epsilon float64) {
 	}
 }
 
-// setScaleAndShift stores scale and shift. Call it after set.
+// setScaleAndShift stores scale and shift. Call it after setMoments.
 func (s *channelNorm) setScaleAndShift(scale, shift []float32) {
 	kernel.Mul(s.rows.Gain, scale, s.rstd)
 	s.rows.Shift = shift

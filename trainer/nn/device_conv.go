@@ -43,7 +43,6 @@ func (w *window) coarseMatrices(x []float32, lo int) matrices {
 	return matrices{x: x, at: lo * w.coarseLen(), row: w.coarseC}
 }
 
-// convolveOnDevice is down on a device.
 func (w *window) convolveOnDevice(d Recorder, coarse, fine, weights []float32, space *Workspace) {
 	w.eachPart(fine, space, func(lo, hi int, columns []float32) {
 		w.unfoldOnDevice(d, columns, fine, lo)
@@ -52,7 +51,6 @@ func (w *window) convolveOnDevice(d Recorder, coarse, fine, weights []float32, s
 	})
 }
 
-// convolveTransposedOnDevice is up on a device.
 func (w *window) convolveTransposedOnDevice(d Recorder, fine, coarse, weights []float32, space *Workspace) {
 	w.eachPart(fine, space, func(lo, hi int, columns []float32) {
 		p := product{tb: true, m: (hi - lo) * w.coarsePixels(), n: w.taps(), k: w.coarseC, alpha: 1, a: w.coarseMatrices(coarse, lo), b: w.coarseMatrices(weights, 0), c: w.columnMatrices(columns)}
@@ -63,7 +61,7 @@ func (w *window) convolveTransposedOnDevice(d Recorder, fine, coarse, weights []
 	})
 }
 
-// weightGradOnDevice is wgrad on a device. It sums the pixels of a few images at a time, and then adds these partial sums.
+// weightGradOnDevice sums the pixels of a few images at a time, and then adds these partial sums.
 func (w *window) weightGradOnDevice(d Recorder, dw, fine, coarse []float32, space *Workspace) {
 	images := min(max(1, w.batch*len(dw)/partialWeights), w.batch) // of a part
 	partial, parts := space.floats("conv.dw", (w.batch/images+1)*len(dw)), 0

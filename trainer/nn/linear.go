@@ -215,7 +215,7 @@ type linearGrad struct {
 	dy         *gorgonia.Node
 	dx, dw, db *tensor.Dense
 
-	// If defers is set, Do leaves the factors of dw in pending instead of computing it. See deferredgradient.go.
+	// If defers is set, Do leaves the factors of dw in pendingFactors instead of computing it. See deferredgradient.go.
 	defers         bool
 	pendingFactors *factors
 }

@@ -46,7 +46,7 @@ func (s *Sequence) upload(fresh func() ([]any, error)) error {
 	return s.device.Upload(changed...)
 }
 
-// uploadBeforeEachStep uploads what dirty returns before each step. It does so now for this step, which is computed after it is recorded.
+// uploadBeforeEachStep uploads what fresh returns before each step. It does so now for this step, which is computed after it is recorded.
 func (s *Sequence) uploadBeforeEachStep(fresh func() ([]any, error)) error {
 	s.dirty = append(s.dirty, fresh)
 	return s.upload(fresh)

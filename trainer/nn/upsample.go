@@ -118,7 +118,7 @@ func (g *upsampleGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 }
 
 // gatherUpsampleGrad transposes the interpolation of one axis. src has 2·size parts, each as long as dst. Part i of the shorter axis
-// was interpolated into some of them, and gather sets dst to their weighted sum.
+// was interpolated into some of them, and dst is set to their weighted sum.
 func gatherUpsampleGrad(dst, src []float32, i, size int) {
 	clear(dst)
 	for k := max(0, 2*i-1); k < min(2*size, 2*i+3); k++ {

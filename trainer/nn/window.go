@@ -11,7 +11,8 @@ import (
 // grid. Images are NHWC: pixel by pixel, the channels of a pixel side by side. The
 // weights are a matrix of taps × coarse channels, where a tap is (ky, kx, fine channel).
 //
-// Three products serve both layers in both directions:
+// Three products serve both layers in both directions. For short, down is convolve, up is convolveTransposed, and
+// wgrad is weightGrad:
 //
 //	            convolution   transposed convolution
 //	forward     down          up
@@ -119,7 +120,7 @@ func (w *window) eachChunk(fine, columns []float32, f func(lo, hi int, columns [
 	}
 }
 
-// convolve sets coarse to the convolution of fine. If then is not nil, down calls it for ranges [lo, hi) of coarse pixels that
+// convolve sets coarse to the convolution of fine. If then is not nil, it is called for ranges [lo, hi) of coarse pixels that
 // are done. Together the ranges are all pixels. Calls may run at the same time.
 func (w *window) convolve(coarse, fine, weights []float32, space *Workspace, then func(lo, hi int)) {
 	switch {
@@ -172,7 +173,7 @@ func (w *window) convolveAndWeightGrad(dcoarse, dw, fine, coarse, weights []floa
 	}
 }
 
-// convolveTransposed sets fine to the transposed convolution of coarse. It calls then for fine pixels as down does for coarse ones.
+// convolveTransposed sets fine to the transposed convolution of coarse. It calls then for fine pixels as convolve does for coarse ones.
 func (w *window) convolveTransposed(fine, coarse, weights []float32, space *Workspace, then func(lo, hi int)) {
 	switch {
 	case w.isBanded():

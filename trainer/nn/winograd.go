@@ -106,7 +106,7 @@ func ceilDiv(n, m int) int { return (n + m - 1) / m }
 type rangeRunner func(n, grain int, f func(lo, hi int))
 
 // eachTileRange calls f for consecutive tiles [lo, hi), and for those of whole images if wanted. With many tiles the calls
-// run in parallel. With few they run one after the other, and f gets a share that is parallel.
+// run in parallel. With few they run one after the other, and f gets a rangeRunner that is parallel.
 func (w *winogradWindow) eachTileRange(images bool, f func(lo, hi int, s rangeRunner)) {
 	align := 1
 	if images {

@@ -1,7 +1,7 @@
 // Package picture draws the pictures that trainers keep as artifacts: images of a data
 // set, maps of numbers as colours, and short labels. It needs no font and no C.
 //
-// Vocabulary. A [Canvas] is a picture that is being drawn. Its unit is the pixel, and its origin the top left corner. [Heat]
+// Vocabulary. A [Canvas] is a picture that is being drawn. Its unit is the pixel, and its origin the top left corner. [HeatColor]
 // returns the colour of a number between 0 and 1.
 //
 // Rules. Drawing beyond the edge is cut off, and no input makes it fail. The same calls produce the same bytes.
@@ -58,7 +58,7 @@ func (c *Canvas) Pixels(x, y, side int, planes []uint8, channels, height, width 
 	}
 }
 
-// Map draws rows × columns numbers between 0 and 1 as side × side pixels in the colours of [Heat].
+// Map draws rows × columns numbers between 0 and 1 as side × side pixels in the colours of [HeatColor].
 func (c *Canvas) Map(x, y, side int, values []float32, rows, columns int) {
 	for dy := range side {
 		for dx := range side {

@@ -127,7 +127,7 @@ func firstPieceLength(b []byte) int {
 // SplitAt makes Next end a line early, at the offset that split returns for the complete line, unless that is 0. The rest is the next line.
 func (l *Lines) SplitAt(split func(line []byte) int) { l.split = split }
 
-// consumeLine is take for a complete line, of which it may take only a part.
+// consumeLine is consume for a complete line, of which it may take only a part.
 func (l *Lines) consumeLine(n, end int) ([]byte, error) {
 	if l.split != nil && !l.skipping {
 		if at := l.split(l.buf[:n:n]); at > 0 {

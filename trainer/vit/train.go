@@ -12,7 +12,7 @@ import (
 // Recorder receives what a training measures. A protocol.Session is a Recorder.
 type Recorder = trainer.Recorder
 
-// Options are the surroundings of a training. All of them are optional.
+// Options configure the environment of a training run. All of them are optional.
 type Options = trainer.Options
 
 // Train trains a model on d. After each epoch it reports these metrics, with the epoch as

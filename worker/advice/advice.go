@@ -1,7 +1,7 @@
 // Package advice suggests what users should change, from what a trial left behind. Nothing depends on it: without it, trials run and are
 // recorded as before.
 //
-// [About] looks at one trial that has ended. arguments.go has the advice about its parameters.
+// [Hints] inspects one trial that has ended. arguments.go has the advice about its parameters.
 package advice
 
 import (

@@ -32,7 +32,6 @@ func availableCPUsAndMemory(root fs.FS, cpus float64) (float64, int64) {
 	return cpus, memory
 }
 
-// totalMemory is the machine's memory.
 func totalMemory(root fs.FS) int64 {
 	for line := range strings.Lines(readFileOrEmpty(root, "proc", "meminfo")) {
 		if f := strings.Fields(line); len(f) >= 2 && f[0] == "MemTotal:" {
@@ -51,7 +50,7 @@ type cgroup struct {
 	memoryFiles []string
 }
 
-// cpuLimit is how many cores' time the group has; 0 for no limit.
+// cpuLimit returns the CPU quota in cores, or 0 if there is none.
 func (g cgroup) cpuLimit(root fs.FS) float64 {
 	text := ""
 	for _, file := range g.quotaFiles {
@@ -134,7 +133,7 @@ func (g cgroup) withAncestors(mountPoint, mountRoot, groupPath string) (list []c
 	}
 }
 
-// readFileOrEmpty returns what a file has; nothing if it cannot be read.
+// readFileOrEmpty returns the trimmed contents of a file, or "" if it cannot be read.
 func readFileOrEmpty(root fs.FS, dir, name string) string {
 	b, err := fs.ReadFile(root, path.Join(dir, name))
 	if err != nil {

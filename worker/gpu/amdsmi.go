@@ -14,7 +14,7 @@ import (
 )
 
 // readAMDSMI asks amd-smi: for the devices, for the order in which ROCm's runtime counts them, for
-// the memory in use and the load, and for the processes. If one of the last three questions fails, only its
+// the memory in use and the load, and for the processes. If one of the last three queries fails, only its
 // answer is missing.
 func readAMDSMI(ctx context.Context) (Reading, error) {
 	static, err := runTool(ctx, "amd-smi", "static", "--asic", "--vram", "--json")

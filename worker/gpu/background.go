@@ -57,7 +57,7 @@ func (b *Background) Observe(r Reading, trials []Trial) Reading {
 			h.baselineMemory = used
 			h.observeMemory(*d, totalMemory(harmless), totalMemory(large))
 		} else if totalMemory(large) > h.idleProcessMemory+memoryStep {
-			h.freeMemory = 0 // they are at work again
+			h.freeMemory = 0 // they are no longer idle
 		}
 		b.devices[d.ID] = h
 	}

@@ -26,10 +26,10 @@ func (t Trial) hasDevice(id string) bool {
 const negligibleMemory = 100 << 20
 
 // Strangers returns, by the device's ID, who else uses a device of the set. Devices without
-// strangers are not in the map. A process belongs to a trial if one of its ancestors is the
+// foreign processes are not in the map. A process belongs to a trial if one of its ancestors is the
 // trial's process, or if it has the trial's environment. On a device that the trial was not
-// given, the process is a stranger. So a trial that asked for no GPU and uses one counts as
-// a stranger. Where processes cannot be seen, as in many containers, the device's memory and
+// given, the process is foreign. So a trial that asked for no GPU and uses one counts as
+// foreign. Where processes cannot be seen, as in many containers, the device's memory and
 // utilization decide; see hiddenjobs.go.
 func (s Set) Strangers(r Reading, trials []Trial) map[string]string {
 	busy := map[string]string{}

@@ -9,7 +9,7 @@ import (
 )
 
 // The driver lists a trial only once it has allocated memory, which may take minutes. So workers, of any home or account, claim the
-// shares of their trials. A claim holds the name of a free seat on the device, and a further name for each set bit of its size. A worker
+// shares of their trials. A claim holds the name of a free slot on the device, and a further name for each set bit of its size. A worker
 // publishes its claim before it adds up those of the others. Of two concurrent claims, at least one therefore sees the other, without a lock.
 
 // maxClaimSlots is the number of claims that a device can have.
@@ -54,7 +54,7 @@ func (c *Claims) Take(shares []sweeps.GPUShare) (release func()) {
 		}
 	}
 	return func() {
-		for _, step := range slices.Backward(undo) { // a seat is free only after its bits
+		for _, step := range slices.Backward(undo) { // a slot is free only after its bits
 			step()
 		}
 		undo = nil

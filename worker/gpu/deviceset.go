@@ -73,7 +73,7 @@ func Find(ctx context.Context, want string, lookup func(string) (string, bool)) 
 	return set, nil
 }
 
-// visibleDevices are the devices that the environment shows.
+// visibleDevices returns the devices that the environment shows.
 func visibleDevices(r Reading, lookup func(string) (string, bool)) []Device {
 	if r.Vendor == AMD {
 		return visibleAMD(r.Devices, lookup)
@@ -129,7 +129,7 @@ func indexOf(list []Device, id string) int {
 	return 0
 }
 
-// devicesInList are the devices of a list such as "0,2" or "GPU-8f2c,MIG-77…", as CUDA reads it: the
+// devicesInList returns the devices of a list such as "0,2" or "GPU-8f2c,MIG-77…", as CUDA reads it: the
 // list ends at the first unknown name.
 func devicesInList(devices []Device, list string) (out []Device) {
 	for name := range strings.SplitSeq(list, ",") {

@@ -1,7 +1,7 @@
 // Package gpu finds the machine's GPUs and the processes that use them. It makes the
 // environment variables that show a process only some of the GPUs.
 //
-// # Where it asks
+// # Data sources
 //
 // NVIDIA's driver is asked through nvidia-smi, AMD's through rocm-smi or amd-smi. The library behind
 // nvidia-smi, NVML, would have to be loaded as C code, which a static program in Go cannot
@@ -16,6 +16,6 @@
 //   - A device's ID is its UUID, if it has one. So the ID stays the same when a card falls
 //     off the bus, and CUDA_VISIBLE_DEVICES means the same to every program.
 //   - A GPU that is divided (MIG) is several devices, and not one itself.
-//   - A stranger is a process on a device that belongs to no trial that was given the
+//   - A foreign process is one on a device that belongs to no trial that was given the
 //     device; see busydevices.go.
 package gpu

@@ -59,7 +59,7 @@ const Timeout = 20 * time.Second
 var ErrNone = errors.New("none of nvidia-smi, rocm-smi and amd-smi is installed")
 
 // Read asks the tools for the devices, in the order of the PCI bus, and for the processes
-// on them. An error says that an installed tool does not answer, or is [ErrNone].
+// on them. An error says that an installed tool does not answer, or is [ErrNoTool].
 func Read(ctx context.Context) (Reading, error) {
 	r, err := readNVIDIA(ctx)
 	if err == nil && len(r.Devices)+len(r.Closed) > 0 {
@@ -76,7 +76,7 @@ func Read(ctx context.Context) (Reading, error) {
 	}
 }
 
-// parseMeasurement reads a number that a tool measured; nil where the tool does not tell.
+// parseMeasurement reads a number that a tool measured; nil if it is unavailable.
 func parseMeasurement(text string) *float64 {
 	v, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	if err != nil || !(v >= 0 && v < 1e6) {
@@ -132,7 +132,7 @@ func (h *limitedBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// firstLine is the first line that says something, for messages.
+// firstLine returns the first line that is not blank, for messages.
 func firstLine(s string) string {
 	for line := range strings.Lines(s) {
 		line = strings.TrimSpace(line)

@@ -114,7 +114,7 @@ type mode struct {
 	driver  int    // the first number of the driver's version; 0 if it is not known
 	mig     bool   // the GPU is in MIG mode: without instances no program can use it
 
-	use, power *float64 // as in Device: they are asked for here, so that no further question is needed
+	use, power *float64 // as in Device: they are asked for here, so that no further query is needed
 }
 
 // parseModes reads lines such as
@@ -215,7 +215,6 @@ func expandMIGInstances(devices []Device, parts map[string][]Device, modes map[s
 	return list, unavailableReasons
 }
 
-// splitCells are the cells of a line.
 func splitCells(line string) []string {
 	f := strings.Split(line, ",")
 	for i := range f {
@@ -233,7 +232,7 @@ func cellText(cell string) string {
 	return strings.ToValidUTF8(cell[:min(len(cell), 256)], "")
 }
 
-// parseMebibytes is a cell's amount of memory in bytes; 0 where the driver does not tell.
+// parseMebibytes returns a cell's amount of memory in bytes; 0 where the driver does not tell.
 func parseMebibytes(cell string) int64 {
 	n, err := strconv.ParseInt(strings.TrimSuffix(cell, " MiB"), 10, 64)
 	if err != nil || n < 0 || n > 1<<40 {

@@ -54,7 +54,6 @@ func (r Reading) UseOf(t Trial, trials []Trial) (u Use) {
 	return u
 }
 
-// hasWholeDevice reports whether the trial was given the whole device.
 func (t Trial) hasWholeDevice(id string) bool {
 	for _, s := range t.GPUs {
 		if s.GPU == id {

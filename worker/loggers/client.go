@@ -24,7 +24,7 @@ type client struct {
 	idVars       []string                         // variables that refer to something in the user's own store, unless they are 0, the default in every store
 	environ      func(attemptDir string) []string // makes the client keep them in the directory, which is absolute
 	findFiles    func(*trial)                     // adds new files in the directory to those of the trial
-	// artifactGlobs are the directories with files that a program gave to the client, below the attempt's directory. artifact names such a
+	// artifactGlobs are the directories with files that a program gave to the client, below the attempt's directory. artifactName names such a
 	// directory.
 	artifactGlobs []string
 	artifactName  func(dir string) string
@@ -52,7 +52,6 @@ func Environ(attemptDir string, added []string) (env []string) {
 	return env
 }
 
-// isAnyVariableSet reports whether one of the variables is set.
 func isAnyVariableSet(names, added []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		_, set := os.LookupEnv(name)
@@ -79,7 +78,7 @@ func (t *trial) moveLoggedArtifacts() error {
 	var errs []error
 	for _, c := range clients() {
 		for _, pattern := range c.artifactGlobs {
-			found, _ := filepath.Glob(filepath.Join(t.Dir, filepath.FromSlash(pattern))) // the pattern is a good one
+			found, _ := filepath.Glob(filepath.Join(t.Dir, filepath.FromSlash(pattern))) // the pattern is valid
 			for _, dir := range found {
 				if os.Remove(dir) == nil {
 					continue // it was empty

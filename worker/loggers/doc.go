@@ -22,7 +22,7 @@
 // # Names
 //
 // A metric has the name that the program gave to the logger. If several directories have the same name, the metric's name
-// says which: see names.metricName.
+// says which: see metricNamer.metricName.
 //
 // # Rules
 //

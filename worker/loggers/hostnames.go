@@ -16,7 +16,6 @@ type hostNames struct {
 
 var thisHost hostNames
 
-// currentHostName returns the current host name.
 func currentHostName() string {
 	name, err := os.Hostname()
 	if err != nil {

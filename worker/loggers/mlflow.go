@@ -46,7 +46,7 @@ func mlflowDir(attemptDir string) string { return filepath.Join(attemptDir, "mlr
 
 // addMLflowFiles adds the metrics of MLflow's runs to the trial's files.
 func (t *trial) addMLflowFiles() {
-	found, _ := filepath.Glob(filepath.Join(mlflowDir(t.Dir), "*", "*", "metrics")) // the pattern is a good one
+	found, _ := filepath.Glob(filepath.Join(mlflowDir(t.Dir), "*", "*", "metrics")) // the pattern is valid
 	began := func(metrics string) int64 {
 		st, err := os.Stat(filepath.Join(filepath.Dir(metrics), "tags", "mlflow.user")) // written first, and once
 		if err != nil {

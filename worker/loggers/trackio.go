@@ -34,7 +34,7 @@ func trackioDir(attemptDir string) string { return filepath.Join(attemptDir, "tr
 
 // addTrackioDirs adds the directories of the client's processes to the trial's files.
 func (t *trial) addTrackioDirs() {
-	found, _ := filepath.Glob(filepath.Join(trackioDir(t.Dir), "inbox", "*")) // the pattern is a good one
+	found, _ := filepath.Glob(filepath.Join(trackioDir(t.Dir), "inbox", "*")) // the pattern is valid
 	for _, dir := range found {
 		if !t.state.hasFile(dir) {
 			t.state.Files = append(t.state.Files, &file{Tool: "trackio", Path: dir})

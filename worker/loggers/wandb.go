@@ -81,7 +81,7 @@ func (t *trial) followRunFiles() {
 	}
 	t.addRunFiles(undecided)
 	for _, r := range t.state.Runs {
-		if err := t.followRun(r); err != nil && t.ended { // until then, the next look tries again
+		if err := t.followRun(r); err != nil && t.ended { // until then, the next poll tries again
 			t.watcher.Log.Warn("some metrics of the W&B client are not recorded", "attempt", t.Key, "file", r.Path, "err", err)
 		}
 	}

@@ -43,7 +43,7 @@ type View interface {
 type Watcher struct {
 	Log *slog.Logger
 
-	nextListing time.Time // the earliest time at which look lists the processes again
+	nextListing time.Time // the earliest time at which pollTrials lists the processes again
 
 	mu     sync.Mutex
 	trials map[string]*trial
@@ -65,12 +65,12 @@ const sharingWindow = 2 * time.Second
 const (
 	// minTrialAge is the age below which a trial is left alone. No training writes event files so soon.
 	minTrialAge = 100 * time.Millisecond
-	// minPollInterval is the shortest time between two looks, and maxPollInterval the longest.
+	// minPollInterval is the shortest time between two polls, and maxPollInterval the longest.
 	minPollInterval = 100 * time.Millisecond
 	maxPollInterval = 2 * time.Second
-	// openFilesInterval is the shortest time between two looks at open files.
+	// openFilesInterval is the shortest time between two checks of open files.
 	openFilesInterval = 10 * time.Millisecond
-	// pauseFactor limits the share of time that looks take: the next look waits share times as long as the last took.
+	// pauseFactor limits the share of time that polls take: the next poll waits pauseFactor times as long as the last took.
 	pauseFactor = 50
 	// searchInterval is the time until the first search of the working directory, and at least between two.
 	searchInterval = time.Second
@@ -101,7 +101,7 @@ func (w *Watcher) initMaps() {
 	}
 }
 
-// Run looks at the trials until done is closed.
+// Run polls the trials until done is closed.
 func (w *Watcher) Run(done <-chan struct{}) {
 	next := time.NewTimer(minPollInterval)
 	defer next.Stop()
@@ -125,7 +125,7 @@ func (w *Watcher) Run(done <-chan struct{}) {
 	}
 }
 
-// pollInterval returns the time between two looks at trials: the longer they have run, the less often something is new.
+// pollInterval returns the time between two polls of trials: the longer they have run, the less often something is new.
 func pollInterval(trials []*trial) time.Duration {
 	longest := maxPollInterval
 	for _, t := range trials {
@@ -168,7 +168,7 @@ func (w *Watcher) sharesWorkDir(t *trial) bool {
 	return t.sharedWorkDir
 }
 
-// pollTrials finds the processes of the trials, and what is new in their files. It returns the cost that delays the next look.
+// pollTrials finds the processes of the trials, and what is new in their files. It returns the cost that delays the next poll.
 func (w *Watcher) pollTrials(trials []*trial) time.Duration {
 	if len(trials) == 0 {
 		return 0
@@ -195,7 +195,7 @@ func (w *Watcher) pollTrials(trials []*trial) time.Duration {
 }
 
 // End reads the rest of an attempt's files, after its processes have ended. reported says that the report has metrics of
-// loggers. doubt says why others are not in it; it is empty if there are none. untouched says that the attempt has left
+// loggers. warning says why others are not in it; it is empty if there are none. untouched says that the attempt has left
 // nothing in its own directories.
 func (w *Watcher) End(attempt Trial, untouched bool) (reported bool, warning string) {
 	w.mu.Lock()

@@ -13,7 +13,7 @@ type counters struct {
 // readCounters is not known here: the meter sees no processes.
 func readCounters([]int) counters { return counters{} }
 
-// threadCPUTime is not known here; looks cost nothing.
+// threadCPUTime is not known here; samples cost nothing.
 func threadCPUTime() time.Duration { return 0 }
 
 // memoryOf is not known here.

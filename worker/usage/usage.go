@@ -1,8 +1,8 @@
 // Package usage measures what trials use of their machine: CPU, memory, GPUs, disks and network. The measurements become the
 // series of [sweeps.Usage].
 //
-// A meter looks at all trials at once, every few seconds. A look reads a few files of /proc for each process, so many trials
-// cost little more than one. Looks become rarer where they take long. A series has a point for every hundredth of the trial's age, so
+// A meter samples all trials at once, every few seconds. A sample reads a few files of /proc for each process, so many trials
+// cost little more than one. Samples become rarer if they take long. A series has a point for every hundredth of the trial's age, so
 // a day-long training run has a few hundred points. A point is the mean since the last one; for memory it is the maximum.
 package usage
 
@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// Every is the time between two looks.
+	// Every is the time between two samples.
 	Every = 5 * time.Second
-	// pauseFactor bounds the CPU time of looks: the next look waits share times as long as the last one took. Counting the memory of
+	// pauseFactor bounds the CPU time of sampling: the next sample waits pauseFactor times as long as the last one took. Counting the memory of
 	// several processes takes longest, and waits on its own.
 	pauseFactor = 1000
 	// minTrialAge is the age below which a trial is not measured: its first point would say little.
@@ -47,16 +47,16 @@ type Points struct {
 type Meter struct {
 	trials           map[sweeps.AttemptRef]*trialUsage
 	sampledAt        time.Time
-	networkBytes     int64     // bytes that the machine had received and sent at the last look
+	networkBytes     int64     // bytes that the machine had received and sent at the last sample
 	nextMemorySample time.Time // when to count the memory of trials with several processes again
 }
 
-// trialUsage is a trial between two points.
+// trialUsage has the measurements of a trial since its last points.
 type trialUsage struct {
-	sampledAt   time.Time // when its processes were looked at; zero if they never were
+	sampledAt   time.Time // when its processes were sampled; zero if they never were
 	lastPointAt time.Time // when the last points were made
 	isAdopted   bool      // an earlier agent started it, and may have measured it
-	gpuReadAt   time.Time // when its GPUs were looked at
+	gpuReadAt   time.Time
 	counters    counters
 	values      map[string]*accumulator
 }
@@ -65,7 +65,7 @@ type trialUsage struct {
 type accumulator struct {
 	sum, weight  float64
 	keepsMaximum bool
-	hasPoint     bool // there is a point
+	hasPoint     bool
 }
 
 func (v *accumulator) add(x, weight float64) {
@@ -77,14 +77,14 @@ func (v *accumulator) add(x, weight float64) {
 	v.weight += weight
 }
 
-// Look measures the trials, and returns the points that are due. The next look should come after the pause at the earliest.
+// Look measures the trials, and returns the points that are due. The next sample should come after the pause at the earliest.
 func (m *Meter) Look(now time.Time, trials []Trial) (due []Points, pause time.Duration) {
 	trials = slices.DeleteFunc(trials, func(t Trial) bool { return now.Sub(t.Began) < minTrialAge || t.PID <= 0 })
 	if len(trials) == 0 {
 		m.trials, m.sampledAt = nil, time.Time{}
 		return nil, 0
 	}
-	runtime.LockOSThread() // its CPU time is what the look costs
+	runtime.LockOSThread() // its CPU time is what the sample costs
 	defer runtime.UnlockOSThread()
 	began := threadCPUTime()
 	leaders := make([]int, len(trials))
@@ -144,7 +144,7 @@ func (tu *trialUsage) add(name string, x, weight float64) {
 	v.add(x, weight)
 }
 
-// addProcessUsage adds what the trial's processes have used since the last look.
+// addProcessUsage adds what the trial's processes have used since the last sample.
 func (tu *trialUsage) addProcessUsage(now time.Time, t Trial, u counters) {
 	from, before := tu.sampledAt, tu.counters
 	tu.sampledAt, tu.counters = now, u
@@ -161,7 +161,7 @@ func (tu *trialUsage) addProcessUsage(now time.Time, t Trial, u counters) {
 	}
 }
 
-// addGPUUsage adds what the trial's GPUs did, if the driver was asked since the last look.
+// addGPUUsage adds what the trial's GPUs did, if the driver was asked since the last sample.
 func (tu *trialUsage) addGPUUsage(t Trial) {
 	if !t.Read.After(tu.gpuReadAt) || t.Read.Before(t.Began) {
 		return

@@ -228,7 +228,7 @@ func (a *artifacts) answerQuery(name string, q query, project object, urlOf func
 
 // answerIDMapping answers a query for the server's ID of a version. It returns nil if no version has the client's ID.
 func (a *artifacts) answerIDMapping(q query) object {
-	found, _ := filepath.Glob(filepath.Join(a.dir, "*", "v*.json")) // the pattern is a good one
+	found, _ := filepath.Glob(filepath.Join(a.dir, "*", "v*.json")) // the pattern is valid
 	for _, file := range found {
 		for _, v := range a.versions(filepath.Base(filepath.Dir(file))) {
 			if v.Client == q.firstString("clientID") {

@@ -1,4 +1,4 @@
-// Package wandb is the door to W&B's client: a script that calls wandb.init, reads wandb.config and
+// Package wandb emulates a server for the W&B client: a script that calls wandb.init, reads wandb.config and
 // calls wandb.log runs as a trial, without an account and without a network.
 //
 // # Vocabulary

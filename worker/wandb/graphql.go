@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// operationPattern matches the name of a query, and probe the types that old clients ask the server's schema for.
+// operationPattern matches the name of a query, and typeProbePattern the types that old clients ask the server's schema for.
 var (
 	operationPattern = regexp.MustCompile(`\b(?:query|mutation)\s+(\w+)`)
 	typeProbePattern = regexp.MustCompile(`(?:(\w+)\s*:\s*)?__type\b`)
@@ -19,7 +19,7 @@ type object = map[string]any
 // query has the variables of a query.
 type query map[string]any
 
-// firstString returns the first of the variables that is a text and not empty.
+// firstString returns the first of the variables that is a nonempty string.
 func (q query) firstString(variables ...string) string {
 	for _, name := range variables {
 		if s, ok := q[name].(string); ok && s != "" {

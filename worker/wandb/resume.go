@@ -71,7 +71,7 @@ func lastLoggedStep(dir string) int64 {
 	if dir == "" {
 		return last
 	}
-	files, _ := filepath.Glob(filepath.Join(dir, "wandb", "run-*", "run-*.wandb")) // the pattern is a good one
+	files, _ := filepath.Glob(filepath.Join(dir, "wandb", "run-*", "run-*.wandb")) // the pattern is valid
 	for _, file := range files {
 		_ = forEachRecord(file, func(r wandbfile.Record) error { // up to the first damaged record
 			for _, it := range r.Items {

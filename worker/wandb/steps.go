@@ -32,7 +32,7 @@ func (s stepAxes) defineMetric(name, stepMetric string) {
 	s[name] = s[stepMetric]
 }
 
-// stepOf returns the step of a metric in a line with some metrics. otherwise is the run's own step.
+// stepOf returns the step of a metric in a line with some metrics. runStep is the run's own step.
 func (s stepAxes) stepOf(name string, line map[string]string, runStep string) string {
 	a := s[name]
 	for n := len(name); a == nil && n >= 0 && len(s) > 0; n-- {

@@ -84,7 +84,7 @@ func (d *download) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() {
-		// publish has synced the part, so an error from Close would add no information.
+		// verifyAndRename has synced the part, so an error from Close would add no information.
 		_ = d.part.Close()
 	}()
 	if err := d.transferWithRetries(ctx); err != nil {

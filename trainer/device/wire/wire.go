@@ -1,6 +1,6 @@
 // Package wire is the protocol between a trainer and its helper program, over the helper's standard input and output,
 // encoded by encoding/gob. The trainer sends one [Command] after the other. It waits for an [Answer] only where
-// [Verb.Answered] says so: a training step is many commands, and waits only for its results. An answer has the first
+// [Opcode.Answered] says so: a training step is many commands, and waits only for its results. An answer has the first
 // error since the previous answer. Data on its way to or from the device is in memory that both programs share: the
 // helper's file [Shared].
 package wire

@@ -69,7 +69,7 @@ func (h *heads) prefetchRegion(x []float32, image, head int) []float32 {
 	return x[min(image+Threads(), h.batch-1)*size+head*size/h.heads:]
 }
 
-// head is one head of one image. Kernels may prefetch from ahead.
+// head is one head of one image. Kernels may prefetch the memory in prefetch.
 type head struct {
 	tokens, width int
 	q, k, v       []float32 // a row for each token, ld apart

@@ -4,11 +4,11 @@ package kernel
 // keys then stay in the L1 cache from the first product to the last.
 const narrowChunk = 16
 
-// narrowLanes is the width of a vector in AVX2, the only kernel set that uses narrow.
+// narrowLanes is the width of a vector in AVX2, the only kernel set that uses narrowAttention.
 const narrowLanes = 8
 
-// narrowAttention computes the attention of heads that are narrower than a vector, and leaves other heads to fused. Such a head
-// has few multiplications per score, so its time goes into moving scores and into unused lanes. narrow therefore works on
+// narrowAttention computes the attention of heads that are narrower than a vector, and leaves other heads to fusedAttention. Such a head
+// has few multiplications per score, so its time goes into moving scores and into unused lanes. This type therefore works on
 // a chunk of queries at a time, and computes the results for the queries transposed, with a lane for each query.
 type narrowAttention struct{ *fusedAttention }
 

@@ -113,8 +113,8 @@ func (p *product) gemmTilesSerial(panel int, done func(lo, hi int)) {
 // stripLen is the distance between strips of k terms, in words.
 func stripLen(k int) int { return ceilDiv(k, tileTerms)*tileWords + stripPad }
 
-// tilePacker has the functions that pack a matrix into tiles: along if the terms of a row or column lie side by side, and
-// across if they are ld apart.
+// tilePacker has the functions that pack a matrix into tiles: packContiguous if the terms of a row or column lie side by side, and
+// packStrided if they are ld apart.
 type tilePacker struct {
 	packContiguous func(dst *float32, src *float32, ld, k, n int)
 	packStrided    func(dst *float32, ss int, src *float32, ld, k, n int)

@@ -16,7 +16,7 @@
 //   - Products are in float32 unless [SetPrecision] says otherwise. With AMX, they are computed in tiles of 16×16; see
 //     bf16_amd64.go.
 //   - The best set that the CPU has is chosen at start. The environment variable SWATH_KERNEL=portable|avx2|avx512
-//     forces one; [Use] reports a value that cannot be honoured, and [Select] changes the set in a running program.
+//     forces one; [InstallBLAS] reports a value that cannot be honoured, and [Select] changes the set in a running program.
 //   - Everything is safe for concurrent use; scratch memory comes from pools, never from package variables, so two
 //     models may train in one process. Calls may be nested inside [Parallel].
 //   - A destination may be the same slice as a source; slices that overlap in any other way are not allowed.

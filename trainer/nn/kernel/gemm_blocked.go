@@ -21,6 +21,7 @@ type tile struct {
 	stripSize int
 	// roundsAsPanels makes [strips] sum the terms in the blocks of [panel], so that both give the same bits. Released versions
 	// used only panels with AVX-512, and an upgrade must not change a result.
+	// Compatibility: needed for releases up to 59b84696.
 	roundsAsPanels bool
 
 	// kernels[v-1] computes a tile that is v vectors wide. The last is the full tile, the others are for the columns left
@@ -122,7 +123,7 @@ func (t *tile) gemmPanels(p *product, threads, depth, cols int) {
 		for l := 0; l < p.k; l += depth {
 			b := t.newPanel(p.subproduct(0, p.m, j, min(cols, p.n-j), l, min(depth, p.k-l)), threads)
 			// Rows are complete with the last panel. Its tasks call done only if each computes whole rows; otherwise
-			// finish does.
+			// reportAllRowsDone does.
 			if j+cols < p.n || l+depth < p.k || b.colTasks > 1 {
 				b.done = nil
 			} else {

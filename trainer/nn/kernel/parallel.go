@@ -74,7 +74,7 @@ func parallel(threads, n, grain int, f func(lo, hi int)) {
 type job struct {
 	work          func() // returns when nothing is left to begin
 	slots         atomic.Int64
-	activeHelpers atomic.Int64  // helpers at work, plus closed once no more may begin
+	activeHelpers atomic.Int64  // helpers at work, plus closedFlag once no more may begin
 	last          chan struct{} // gets an element when the last helper leaves a closed job
 }
 
@@ -83,7 +83,7 @@ const (
 
 	// spinTime is how long a helper spins for the next call before it ends, and a caller for its helpers before it
 	// sleeps. A training step has hundreds of parallel loops with little between them. To wake a sleeping thread takes
-	// about as long as patience, above all in a virtual machine.
+	// about as long as spinTime, above all in a virtual machine.
 	spinTime = 50 * time.Microsecond
 )
 
@@ -94,7 +94,7 @@ var (
 
 // runWithHelpers calls work once on this goroutine, and at most once on each of several others, whose number is helpers. It returns
 // when all calls that have begun are done. The CPU of a helper may be busy with something else, so that the helper
-// comes when nothing is left to begin. share does not wait for such a helper.
+// comes when nothing is left to begin. runWithHelpers does not wait for such a helper.
 func runWithHelpers(helpers int, work func()) {
 	j := &job{work: work, last: make(chan struct{}, 1)}
 	j.slots.Store(int64(helpers))
@@ -152,7 +152,7 @@ func (j *job) join() {
 // spins is how often a spinning goroutine looks for a change before it reads the clock.
 const spins = 64
 
-// nextJob spins until a job other than done is offered. It returns nil when it runs out of patience. It does not spin
+// nextJob spins until a job other than done is offered. It returns nil after spinTime. It does not spin
 // if as many helpers wait as there are CPUs, because others need them.
 func nextJob(done *job) *job {
 	if waitingHelpers.Add(1) < int64(runtime.GOMAXPROCS(0)) {

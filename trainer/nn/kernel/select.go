@@ -59,14 +59,14 @@ type set struct {
 	normSums  func(x, dy, gamma, dgamma, dbeta []float32, mean, rstd float32) (sum, tilted float64)
 	normGrad  func(dx, x, dy, gamma []float32, mean, rstd, tilt, shift float32)
 
-	// peak makes n rounds of peakFLOPs independent operations; see Peak. It may be nil.
+	// peak makes n rounds of peakFLOPs independent operations; see PeakGFLOPS. It may be nil.
 	peak      func(n int)
 	peakFLOPs float64
 }
 
 var (
 	active atomic.Pointer[set]
-	// envErr is what was wrong with the environment variable at start, for Use to report.
+	// envErr is what was wrong with the environment variable at start, for InstallBLAS to report.
 	envErr error
 )
 
